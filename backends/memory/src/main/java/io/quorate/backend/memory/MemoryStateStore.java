@@ -21,7 +21,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * reference to one root.
  */
 final class MemoryStateStore implements StateStore {
-    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<Void> COMPLETED_FUTURE =
+            CompletableFuture.completedFuture(null);
 
     private final Object commitLock = new Object();
     private volatile Root root = new Root(LogPosition.NONE, KeyspaceTrees.EMPTY);
@@ -52,9 +53,9 @@ final class MemoryStateStore implements StateStore {
                                 + ": already at index "
                                 + oldRoot.applied.index());
             }
-            root = new Root(position, oldRoot.keyspaces.with(batch));
+            root = new Root(position, oldRoot.keyspaces.withBatch(batch));
         }
-        return DONE;
+        return COMPLETED_FUTURE;
     }
 
     @Override
@@ -64,7 +65,7 @@ final class MemoryStateStore implements StateStore {
 
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
-        currentRoot();
+        requireUsable();
         MemorySnapshotInstaller newInstaller = new MemorySnapshotInstaller(position);
         if (!installer.compareAndSet(null, newInstaller)) {
             throw new IllegalStateException("another snapshot installer is open; close it first");
@@ -85,12 +86,12 @@ final class MemoryStateStore implements StateStore {
 
     @Override
     public void defragment() {
-        currentRoot();
+        requireUsable();
     }
 
     @Override
     public void verify() {
-        currentRoot();
+        requireUsable();
     }
 
     @Override
@@ -105,6 +106,11 @@ final class MemoryStateStore implements StateStore {
         Root current = root;
         if (closed) throw new StorageException.ClosedException("in-memory state store");
         return current;
+    }
+
+    /** Throws whatever {@link #currentRoot} throws, for callers that do not need its result. */
+    private void requireUsable() {
+        currentRoot();
     }
 
     /** One tree per keyspace, indexed by keyspace ID, and their approximate heap usage. */
@@ -122,7 +128,7 @@ final class MemoryStateStore implements StateStore {
             return keyspace.id() < trees.length ? trees[keyspace.id()] : ByteTree.empty();
         }
 
-        KeyspaceTrees with(WriteBatch batch) {
+        KeyspaceTrees withBatch(WriteBatch batch) {
             KeyspaceTreesEditor editor = new KeyspaceTreesEditor(this);
             for (WriteBatch.Op op : batch.ops()) {
                 switch (op) {
@@ -282,7 +288,7 @@ final class MemoryStateStore implements StateStore {
         public void commit() {
             requireOpen();
             synchronized (commitLock) {
-                MemoryStateStore.this.currentRoot();
+                MemoryStateStore.this.requireUsable();
                 root = new Root(position, editor.build());
             }
             close();

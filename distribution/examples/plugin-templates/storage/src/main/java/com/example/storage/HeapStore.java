@@ -32,11 +32,11 @@ import java.util.concurrent.atomic.AtomicReference;
 final class HeapStore implements StateStore {
     private static final FormatMarker FORMAT_MARKER =
             new FormatMarker(HeapStorage.NAME, StorageProvider.Part.STATE, 1);
-    private static final long SLACK_BYTES = 1 << 20;
+    private static final long DEFRAGMENT_MARGIN_BYTES = 1 << 20;
 
     private final StorageEnv env;
-    private final AutoCloseable lock;
-    private final IoThread thread;
+    private final AutoCloseable directoryLock;
+    private final IoThread ioThread;
     private final Journal journal;
     private final List<Op> unsyncedOps = new ArrayList<>();
     private final AtomicReference<SnapshotInstaller> installer = new AtomicReference<>();
@@ -51,8 +51,8 @@ final class HeapStore implements StateStore {
 
     HeapStore(StorageEnv env) {
         this.env = env;
-        this.lock = DirectoryLock.acquire(env);
-        this.thread = new IoThread(HeapStorage.NAME + "-io");
+        this.directoryLock = DirectoryLock.acquire(env);
+        this.ioThread = new IoThread(HeapStorage.NAME + "-io");
         this.journal = new Journal(env.io(), env.directory());
         try {
             runIo(() -> {
@@ -75,8 +75,8 @@ final class HeapStore implements StateStore {
      * the store permanently.
      */
     private synchronized void runIo(IoAction action) {
-        currentState();
-        thread.call(() -> {
+        requireUsable();
+        ioThread.call(() -> {
             try {
                 action.run();
                 return null;
@@ -95,6 +95,11 @@ final class HeapStore implements StateStore {
         if (closed) throw new StorageException.ClosedException("state store " + HeapStorage.NAME);
         if (failure != null) throw failure;
         return state;
+    }
+
+    /** Throws whatever {@link #currentState} throws, for callers that do not need its result. */
+    private void requireUsable() {
+        currentState();
     }
 
     private void markDurable() {
@@ -123,7 +128,7 @@ final class HeapStore implements StateStore {
         runIo(() -> journal.append(new ChangeSet(state.applied(), unsyncedOps)));
         markDurable();
         try {
-            if (journal.bytes() > 2 * state.bytes() + SLACK_BYTES) defragment();
+            if (journal.bytes() > 2 * state.bytes() + DEFRAGMENT_MARGIN_BYTES) defragment();
         } catch (StorageException.NoSpaceException e) {
             // The commit is durable, and the next sync retries the defragmentation.
         }
@@ -142,7 +147,7 @@ final class HeapStore implements StateStore {
 
     @Override
     public LogPosition durableApplied() {
-        currentState();
+        requireUsable();
         return durableApplied;
     }
 
@@ -168,7 +173,7 @@ final class HeapStore implements StateStore {
 
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
-        currentState();
+        requireUsable();
         SnapshotInstaller newInstaller = new Installer(position);
         if (installer.compareAndSet(null, newInstaller)) return newInstaller;
         throw new IllegalStateException("another snapshot installer is open; close it first");
@@ -178,8 +183,8 @@ final class HeapStore implements StateStore {
     public synchronized void close() {
         if (closed) return;
         closed = true;
-        thread.shutdown();
-        DirectoryLock.release(lock);
+        ioThread.shutdown();
+        DirectoryLock.release(directoryLock);
     }
 
     /** Collects the records of a snapshot and then replaces the state with them. */
