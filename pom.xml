@@ -125,8 +125,10 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- folder: what bin/etcd needs; tarball: also the AOT caches and the plain tarball; all: every format (profile packaging). -->
     <assemble>tarball</assemble>
-    <!-- JUnit tags that Surefire and Failsafe skip. The profile packaging clears this. -->
-    <excludedGroups>packaging</excludedGroups>
+    <!-- JUnit tags that Surefire and Failsafe skip. The profiles packaging and slow each replace their own tag. -->
+    <excludedGroups>${excluded.packaging},${excluded.slow}</excludedGroups>
+    <excluded.packaging>packaging</excluded.packaging>
+    <excluded.slow>slow</excluded.slow>
     <!-- The java executable for build programs: the toolchain's, unless Maven's own JDK is new enough. -->
     <build.java>java</build.java>
     <module-info-as-17.phase>process-classes</module-info-as-17.phase>
@@ -1107,6 +1109,7 @@
       </activation>
       <properties>
         <skipITs>true</skipITs>
+        <excluded.slow>unused</excluded.slow>
       </properties>
     </profile>
     <profile>
@@ -1114,7 +1117,14 @@
       <id>packaging</id>
       <properties>
         <assemble>all</assemble>
-        <excludedGroups/>
+        <excluded.packaging>unused</excluded.packaging>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Also runs the tests tagged "slow": long fault-injection, soak and differential tests. -->
+      <id>slow</id>
+      <properties>
+        <excluded.slow>unused</excluded.slow>
       </properties>
     </profile>
     <profile>

@@ -34,6 +34,7 @@ import java.util.regex.Pattern;
  * against their own Quorate server and must print the same.
  */
 @Timeout(600)
+@Tag("slow")
 final class EtcdctlLongRunningIT {
     private static final long TIMEOUT_SECONDS = 60;
 

@@ -35,6 +35,7 @@ import java.util.stream.Stream;
 
 /** Compares Unix domain sockets, separate HTTP ports and port reuse with etcd. */
 @Timeout(300)
+@Tag("slow")
 final class ListenAddressIT {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -37,6 +37,7 @@ import java.util.regex.Pattern;
  * documentation.
  */
 @Timeout(600)
+@Tag("slow")
 final class ClusterIT {
     private static final String LAST_KEY = "z/end";
 

@@ -29,6 +29,7 @@ import java.util.List;
  * ports of etcd's clustering guide.
  */
 @Timeout(400)
+@Tag("slow")
 final class DiscoveryNetworkIT {
     private static final String SERVICE_URL = "http://10.0.1.2:2379";
     private static final String READY_MESSAGE = "ready to serve client requests";

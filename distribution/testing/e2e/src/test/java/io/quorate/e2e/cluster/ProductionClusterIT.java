@@ -33,6 +33,7 @@ import java.util.Map;
  * alive through that follower while the leader changes. Both parts share one cluster to save time.
  */
 @Timeout(900)
+@Tag("slow")
 final class ProductionClusterIT {
     private static final int LEASES = Integer.getInteger("production.leases", 10_000);
 

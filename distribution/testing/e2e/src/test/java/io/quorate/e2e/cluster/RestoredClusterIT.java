@@ -39,6 +39,7 @@ import java.util.stream.Stream;
  * the expected messages.
  */
 @Timeout(300)
+@Tag("slow")
 final class RestoredClusterIT {
     private static final String OLD_TOKEN = "checks";
     private static final String MISMATCH_MESSAGE = "cluster ID mismatch";

@@ -44,6 +44,7 @@ import java.util.function.BooleanSupplier;
  * so that with a large enough data set neither side can buffer the snapshot.
  */
 @Timeout(3600)
+@Tag("slow")
 final class SlowSnapshotIT {
     private static final int MEGABYTES = Integer.getInteger("quorate.snapshot.megabytes", 48);
     private static final String STORAGE = System.getProperty("quorate.snapshot.storage", "file");

@@ -13,6 +13,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -60,6 +61,7 @@ import java.util.stream.Stream;
  * <p>The default is one round; {@code -Dfuzz.seconds=N} adds rounds for N seconds. {@code -Dseed=N}
  * selects the requests, but not their timing or the member IDs.
  */
+@Tag("slow")
 final class ApiFuzzIT {
     private static final long SEED = Long.getLong("seed", 1);
     private static final int SECONDS = Integer.getInteger("fuzz.seconds", 0);

@@ -61,6 +61,7 @@ import java.util.function.BooleanSupplier;
  * and kills. Both are paced by the number of writes, so coverage does not depend on machine speed.
  */
 @Timeout(7200)
+@Tag("slow")
 final class AuthKillIT {
     private static final int KILLS = Integer.getInteger("auth.kills", 3);
     private static final long SEED = Long.getLong("seed", System.nanoTime());

@@ -8,6 +8,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -26,6 +27,7 @@ import java.util.regex.Pattern;
  * -Dfirststart.stride=1} kills at every step, a larger stride at every Nth; {@code
  * -Dfirststart.storage=xodus} selects the storage plugin.
  */
+@Tag("slow")
 final class FirstStartKillIT {
     private static final int STRIDE = Integer.getInteger("firststart.stride", 0);
     private static final String STORAGE = System.getProperty("firststart.storage", "file");

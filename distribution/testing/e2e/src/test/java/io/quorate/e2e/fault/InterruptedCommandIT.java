@@ -14,6 +14,7 @@ import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
  * <p>{@code src/test/c/file-faults.c} injects the fault at a chosen file system call of the real
  * process. {@code -Dinterrupt.step=N} replaces the chosen calls by every N-th call.
  */
+@Tag("slow")
 final class InterruptedCommandIT {
     private static final int STRIDE = Integer.getInteger("interrupt.step", 0);
     private static final String INJECTED_MESSAGE = "injected fault at ";

@@ -23,6 +23,7 @@ import java.util.Map;
  * every acknowledged write.
  */
 @Timeout(300)
+@Tag("slow")
 final class OutOfMemoryIT {
     private static final String JAVA_OPTS = "QUORATE_JAVA_OPTS";
 

@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.FaultInjectingCluster.Node;
 import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -41,6 +42,7 @@ import java.util.regex.Pattern;
  * <p>{@code -Dmixed.seconds=N} adds random rounds for that long, {@code -Dreal.etcd=FILE} selects
  * another etcd release, and {@code -Dseed=N} repeats the faults and requests.
  */
+@Tag("slow")
 final class MixedClusterSoakIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final int DURATION_SECONDS = Integer.getInteger("mixed.seconds", 0);

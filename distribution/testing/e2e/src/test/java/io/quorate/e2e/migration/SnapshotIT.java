@@ -33,6 +33,7 @@ import java.util.regex.Pattern;
 
 /** Exchanges snapshots between Quorate and etcd in both directions, with the tools of both. */
 @Timeout(900)
+@Tag("slow")
 class SnapshotIT {
     private static final Map<String, String> ENVIRONMENT =
             Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_JAVA_OPTS", "-Xmx256m");

@@ -16,6 +16,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -40,6 +41,7 @@ import javax.net.ssl.SSLContext;
  * Tests {@code etcd plugins install}, {@code verify} and {@code remove} with plugins from this
  * build.
  */
+@Tag("slow")
 class PluginsIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final Path HAZELCAST =

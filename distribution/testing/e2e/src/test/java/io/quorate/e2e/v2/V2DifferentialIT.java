@@ -31,6 +31,7 @@ import java.util.regex.Pattern;
  * <p>{@code -Dseed=N} replays a run, and {@code -Dv2.requests=N} sets its length.
  */
 @Timeout(3600)
+@Tag("slow")
 final class V2DifferentialIT {
     private static final int REQUESTS = Integer.getInteger("v2.requests", 4000);
     private static final int REQUESTS_PER_STATE_CHECK = 250;

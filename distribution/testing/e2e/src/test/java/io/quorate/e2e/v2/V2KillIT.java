@@ -30,6 +30,7 @@ import java.util.stream.Stream;
  * same data.
  */
 @Timeout(300)
+@Tag("slow")
 final class V2KillIT {
     private static final int WRITERS = 4;
     private static final int KEYS = 20;
