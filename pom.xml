@@ -8,7 +8,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Quorate</name>
-  <description>A distributed, strictly serializable key-value store that speaks etcd's APIs, assembled from plugins.</description>
+  <description>A distributed, strictly serializable key-value store that implements etcd's APIs, assembled from plugins.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -123,7 +123,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible builds: the fixed timestamp of jar entries. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- folder: what bin/etcd needs; tarball: also the AOT caches and the plain tarball; all: every format (profile packaging). -->
+    <!-- directory: what bin/etcd needs; tarball: also the AOT caches and the plain tarball; all: every format (profile packaging). -->
     <assemble>tarball</assemble>
     <!-- JUnit tags that Surefire and Failsafe skip. The profiles packaging and slow each replace their own tag. -->
     <excludedGroups>${excluded.packaging},${excluded.slow}</excludedGroups>
@@ -139,7 +139,7 @@
     <!-- The JaCoCo agent, set by the profile coverage. -->
     <test.agent/>
     <test.argLine>"-Djava.util.logging.config.file=${maven.multiModuleProjectDirectory}/.build/test-logging.properties" ${test.jvm} ${test.jvm.args}</test.argLine>
-    <!-- Extra -Xlint keys of one module, say ",-deprecation". -->
+    <!-- Extra -Xlint keys of one module, for example ",-deprecation". -->
     <lint.off/>
   </properties>
 
@@ -1041,7 +1041,7 @@
       </activation>
       <properties>
         <enforcer.skip>true</enforcer.skip>
-        <assemble>folder</assemble>
+        <assemble>directory</assemble>
       </properties>
       <build>
         <plugins>

@@ -27,16 +27,16 @@ public final class TestTimes {
     private static final Pattern REPORT = Pattern.compile("TEST-.*?([^.]+)\\.xml");
 
     /** The times of one test class, or their sum for a module. */
-    private record Row(String module, String name, double seconds, double busySeconds) {
-        Row plus(Row other) {
-            return new Row(module, name, seconds + other.seconds, busySeconds + other.busySeconds);
+    private record Timing(String module, String name, double seconds, double busySeconds) {
+        Timing plus(Timing other) {
+            return new Timing(module, name, seconds + other.seconds, busySeconds + other.busySeconds);
         }
     }
 
     public static void main(String[] args) throws IOException {
         Path base = Path.of(args[0]);
-        TreeMap<Long, Long> busy = args.length > 1 ? samples(Path.of(args[1])) : new TreeMap<>();
-        List<Row> classes = new ArrayList<>();
+        TreeMap<Long, Long> busySamples = args.length > 1 ? samples(Path.of(args[1])) : new TreeMap<>();
+        List<Timing> classes = new ArrayList<>();
         Files.walkFileTree(
                 base,
                 new SimpleFileVisitor<>() {
@@ -56,39 +56,39 @@ public final class TestTimes {
                             // MODULE/target/surefire-reports/FILE, or failsafe-reports
                             String module = base.relativize(file).toString().split("/target/")[0];
                             classes.add(
-                                    row(
+                                    parseReport(
                                             module,
                                             name.group(1),
                                             Files.readString(file),
                                             attrs.lastModifiedTime().toMillis(),
-                                            busy));
+                                            busySamples));
                         }
                         return FileVisitResult.CONTINUE;
                     }
                 });
-        Map<String, Row> modules = new TreeMap<>();
-        for (Row row : classes) {
+        Map<String, Timing> modules = new TreeMap<>();
+        for (Timing timing : classes) {
             modules.merge(
-                    row.module, new Row(row.module, "", row.seconds, row.busySeconds), Row::plus);
+                    timing.module, new Timing(timing.module, "", timing.seconds, timing.busySeconds), Timing::plus);
         }
         print("module", modules.values().stream().toList(), Integer.MAX_VALUE);
         System.out.println();
         print("class", classes, CLASSES_SHOWN);
     }
 
-    private static Row row(
-            String module, String name, String xml, long end, TreeMap<Long, Long> busy) {
+    private static Timing parseReport(
+            String module, String name, String xml, long end, TreeMap<Long, Long> busySamples) {
         Matcher suite = SUITE.matcher(xml);
-        if (!suite.find()) return new Row(module, name, 0, 0);
+        if (!suite.find()) return new Timing(module, name, 0, 0);
         double seconds = Double.parseDouble(suite.group(1).replace(",", ""));
         long start = end - (long) (seconds * 1000);
-        return new Row(module, name, seconds, (busyAt(busy, end) - busyAt(busy, start)) / 1000);
+        return new Timing(module, name, seconds, (busyAt(busySamples, end) - busyAt(busySamples, start)) / 1000);
     }
 
     /** Returns the cumulative busy milliseconds at a time, interpolated between samples. */
-    private static double busyAt(TreeMap<Long, Long> busy, long time) {
-        Map.Entry<Long, Long> before = busy.floorEntry(time);
-        Map.Entry<Long, Long> after = busy.ceilingEntry(time);
+    private static double busyAt(TreeMap<Long, Long> busySamples, long time) {
+        Map.Entry<Long, Long> before = busySamples.floorEntry(time);
+        Map.Entry<Long, Long> after = busySamples.ceilingEntry(time);
         if (before == null || after == null) return 0;
         if (before.equals(after)) return before.getValue();
         double fraction = (double) (time - before.getKey()) / (after.getKey() - before.getKey());
@@ -104,26 +104,26 @@ public final class TestTimes {
         return samples;
     }
 
-    private static void print(String kind, List<Row> rows, int maxRows) {
+    private static void print(String kind, List<Timing> timings, int maxRows) {
         System.out.printf("%-64s %8s %8s %8s%n", kind, "seconds", "CPU", "idle");
         int processors = Runtime.getRuntime().availableProcessors();
-        rows.stream()
-                .sorted(Comparator.comparingDouble(Row::seconds).reversed())
+        timings.stream()
+                .sorted(Comparator.comparingDouble(Timing::seconds).reversed())
                 .limit(maxRows)
-                .forEach(row ->
+                .forEach(timing ->
                         System.out.printf(
                                 "%-64s %8.1f %8.1f %7.0f%%%n",
-                                row.name.isEmpty() ? row.module : row.module + " " + row.name,
-                                row.seconds,
-                                row.busySeconds,
-                                row.seconds == 0
+                                timing.name.isEmpty() ? timing.module : timing.module + " " + timing.name,
+                                timing.seconds,
+                                timing.busySeconds,
+                                timing.seconds == 0
                                         ? 0
                                         : 100
                                                 * Math.max(
                                                         0,
                                                         1
-                                                                - row.busySeconds
+                                                                - timing.busySeconds
                                                                         / processors
-                                                                        / row.seconds)));
+                                                                        / timing.seconds)));
     }
 }

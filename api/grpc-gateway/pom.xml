@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-grpc-gateway</artifactId>
   <name>Quorate api/grpc-gateway</name>
-  <description>JSON and WebSocketCall gateway for the v3 gRPC API, compatible with etcd's grpc-gateway.</description>
+  <description>JSON and WebSocket gateway for the v3 gRPC API, compatible with etcd's grpc-gateway.</description>
 
   <dependencies>
     <dependency>

@@ -64,7 +64,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>plugin</id>
+            <id>copy-plugin-dependencies</id>
             <phase>package</phase>
             <goals>
               <goal>copy-dependencies</goal>
@@ -76,7 +76,7 @@
             </configuration>
           </execution>
           <execution>
-            <id>plugin-itself</id>
+            <id>copy-plugin-jar</id>
             <phase>package</phase>
             <goals>
               <goal>copy</goal>

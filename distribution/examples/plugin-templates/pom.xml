@@ -3,7 +3,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.example</groupId>
-  <artifactId>skeletons</artifactId>
+  <artifactId>plugin-templates</artifactId>
   <version>1.0.0</version>
   <packaging>pom</packaging>
   <name>Plugins of Quorate to begin with</name>

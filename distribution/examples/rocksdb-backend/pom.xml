@@ -14,7 +14,7 @@
     <junit.version>6.1.3</junit.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <plugin.folder>${project.build.directory}/plugin/rocks</plugin.folder>
+    <plugin.directory>${project.build.directory}/plugin/rocks</plugin.directory>
   </properties>
 
   <dependencyManagement>
@@ -108,7 +108,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.5.1</version>
         <configuration>
-          <outputDirectory>${plugin.folder}</outputDirectory>
+          <outputDirectory>${plugin.directory}</outputDirectory>
         </configuration>
       </plugin>
       <plugin>
@@ -124,7 +124,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <outputDirectory>${plugin.folder}</outputDirectory>
+              <outputDirectory>${plugin.directory}</outputDirectory>
             </configuration>
           </execution>
         </executions>

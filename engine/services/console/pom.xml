@@ -78,7 +78,7 @@
           </execution>
           <execution>
             <!-- These files let the SBOM list the libraries bundled in our jar. -->
-            <id>origins</id>
+            <id>library-metadata</id>
             <phase>generate-resources</phase>
             <goals>
               <goal>unpack-dependencies</goal>

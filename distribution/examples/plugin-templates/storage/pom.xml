@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>com.example</groupId>
-    <artifactId>skeletons</artifactId>
+    <artifactId>plugin-templates</artifactId>
     <version>1.0.0</version>
   </parent>
   <artifactId>storage</artifactId>

@@ -27,7 +27,7 @@ import java.util.zip.ZipOutputStream;
  * distribution's own {@code quorate-pack} then builds the tarballs, the image and the packages.
  *
  * <p>The last argument is {@code all} for every format, {@code tarball} for the plain tarball only,
- * or {@code folder} for the directory alone, without AOT caches.
+ * or {@code directory} for the directory alone, without AOT caches.
  */
 public final class Assemble {
     /** The programs with an AOT cache, each with its script and subcommand. */
@@ -53,9 +53,10 @@ public final class Assemble {
         for (Path jar : listJars(home.resolve("lib"))) removeSignature(jar);
         writeJarsChecksum(home.resolve("lib"));
         for (Path file : findFiles(home)) Files.setLastModifiedTime(file, modificationTime);
-        if (args[5].equals("folder")) return;
+        boolean allFormats = args[5].equals("all");
+        if (!allFormats && !args[5].equals("tarball")) return;
 
-        runPackager(home, recipe, args[5].equals("all"));
+        runPackager(home, recipe, allFormats);
         recordAotCaches(home);
     }
 

@@ -36,10 +36,10 @@ find_java() {
   for candidate in "${jdk:-/nonexistent}/bin/java" "$home/runtime/bin/java" "$(command -v java || echo /nonexistent)" \
       /usr/lib/jvm/*25*/bin/java /usr/lib/jvm/*/bin/java /opt/java/*/bin/java; do
     [ -x "$candidate" ] || continue
-    real=$(readlink -f "$candidate")
-    major=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "${real%/bin/java}/release" 2>/dev/null || true)
+    resolved=$(readlink -f "$candidate")
+    major=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "${resolved%/bin/java}/release" 2>/dev/null || true)
     [ -n "$major" ] || major=$(java_major "$candidate")
-    [ "${major:-0}" -ge 25 ] 2>/dev/null && { echo "$real"; return 0; }
+    [ "${major:-0}" -ge 25 ] 2>/dev/null && { echo "$resolved"; return 0; }
   done
   echo "$tool: no JDK 25 or newer found; install one and set JAVA_HOME to it, or use the tarball that includes a runtime" >&2
   return 1
@@ -66,14 +66,14 @@ compute_fingerprint() {
 }
 
 # Succeeds if the stamp of an earlier start names the JDK to use and its cache is current.
-is_stamped() {
+has_valid_stamp() {
   { IFS= read -r java && IFS= read -r stamped_jdk && IFS= read -r stamped_fingerprint; } 2>/dev/null <"$stamp" || return 1
   [ -x "$java" ] || return 1
   identify_requested_jdk
-  [ "$stamped_jdk" = "$requested_jdk" ] && is_current
+  [ "$stamped_jdk" = "$requested_jdk" ] && is_cache_current
 }
 
-is_current() {
+is_cache_current() {
   compute_fingerprint
   [ "$stamped_fingerprint" = "$fingerprint" ] || return 1
   for jar in "$home"/lib/*.jar; do
@@ -89,7 +89,7 @@ write_stamp() {
 
 # Records the AOT cache for this directory and JDK in the foreground. The stamp is written last, so an interrupted
 # recording is never used.
-record() {
+record_cache() {
   [ -n "$warmup" ] || return 0
   if [ ! -w "$home/lib" ]; then
     echo "$tool: cannot record the AOT cache: $home/lib is not writable; run this command as its owner" >&2
@@ -119,19 +119,19 @@ record() {
 
 # Exports the caller's value of a variable as QUORATE_CALLER_<name>: "=" and the value, or empty if it is not set.
 # CallerEnvironment restores it for the commands that a program runs for the user.
-save() {
+save_caller_variable() {
   eval "export QUORATE_CALLER_$1=\"\${$1+=\$$1}\""
 }
 
 # Makes the JVM independent of the caller's locale and of settings that are meant for other Java programs.
-isolate() {
+isolate_environment() {
   for variable in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS CLASSPATH LC_ALL; do
-    save $variable
+    save_caller_variable $variable
     unset $variable
   done
   # The JVM decodes arguments, variables and file names with the locale's charset; no option overrides that.
   export LC_ALL=C.UTF-8
-  # The JVM rejects two collectors, so the operator's choice disables ours.
+  # The JVM rejects two collectors, so the operator's choice disables the default.
   case ${QUORATE_JAVA_OPTS-} in
     *-XX:+UseG1GC* | *-XX:+UseSerialGC* | *-XX:+UseParallelGC* | *-XX:+UseZGC* | *-XX:+UseShenandoahGC*)
       jvm="$jvm -XX:-UseG1GC -XX:-UseSerialGC"
@@ -143,20 +143,20 @@ isolate() {
 
 start() {
   java= stamped_fingerprint= cached=yes
-  if ! is_stamped; then
+  if ! has_valid_stamp; then
     stamped_java=$java
     java=$(find_java) || exit 1
     # The same JDK may be selected with and without JAVA_HOME.
-    if [ "$java" = "$stamped_java" ] && is_current; then
+    if [ "$java" = "$stamped_java" ] && is_cache_current; then
       [ ! -w "$stamp" ] || write_stamp
     else
       cached=
     fi
   fi
-  isolate
+  isolate_environment
   case ${QUORATE_AOT-} in
     record)
-      [ -n "$cached" ] && [ -f "$cache" ] || record
+      [ -n "$cached" ] && [ -f "$cache" ] || record_cache
       exit 0
       ;;
     off) ;;

@@ -3,5 +3,5 @@ module com.example.transport {
     requires io.quorate.transport.common;
 
     provides io.quorate.spi.transport.TransportProvider with
-            com.example.transport.MarkedTransport;
+            com.example.transport.QosTransport;
 }

@@ -151,7 +151,7 @@ class EmbeddedIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "embedded.figures", matches = "true")
+    @EnabledIfSystemProperty(named = "embedded.benchmark", matches = "true")
     void benchmarkStartAndStop() throws Exception {
         measureStartAndStop("first server", 1, EmbeddedServer::inMemory);
         measureStartAndStop("server", 40, EmbeddedServer::inMemory);

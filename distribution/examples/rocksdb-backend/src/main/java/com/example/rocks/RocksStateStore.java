@@ -101,7 +101,7 @@ final class RocksStateStore implements StateStore {
             opened = true;
             return store;
         } catch (IOException e) {
-            throw StorageException.of("cannot open the state in " + env.directory(), e);
+            throw StorageException.of("cannot open the state store in " + env.directory(), e);
         } finally {
             if (!opened) DirectoryLock.release(lock);
         }

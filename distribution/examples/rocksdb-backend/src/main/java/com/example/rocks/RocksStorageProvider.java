@@ -18,7 +18,7 @@ public final class RocksStorageProvider implements StorageProvider {
 
     @Override
     public String description() {
-        return "state in RocksDB";
+        return "state store on RocksDB";
     }
 
     @Override

@@ -41,7 +41,7 @@ final class HostPackages {
             }
         }
         for (Path file : unownedFiles) {
-            components.add(SbomComponent.named("file", file.toString(), "").withHashOf(file));
+            components.add(SbomComponent.of("file", file.toString(), "").withHashOf(file));
         }
         return components;
     }

@@ -48,7 +48,7 @@ final class JarMetadata {
 
     private static SbomComponent fromFileName(String fileName) {
         Matcher matcher = JAR_NAME_PATTERN.matcher(fileName);
-        return SbomComponent.named(
+        return SbomComponent.of(
                 "library", matcher.replaceFirst("$1"), matcher.replaceFirst("$2"));
     }
 

@@ -41,7 +41,7 @@ final class JavaRuntime {
                 "--no-header-files",
                 "--compress=zip-6",
                 "--output=" + runtime);
-        return SbomComponent.named("platform", "openjdk", Runtime.version().toString())
+        return SbomComponent.of("platform", "openjdk", Runtime.version().toString())
                 .withField("publisher", System.getProperty("java.vendor"))
                 .withLicense("GPL-2.0-only WITH Classpath-exception-2.0");
     }

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  */
 final class LinuxPackages {
     private static final String CONFIG_FILE = "/etc/etcd/etcd.conf";
-    private static final Pattern PLACEHOLDER = Pattern.compile("@([a-z.]+)@");
+    private static final Pattern PLACEHOLDER = Pattern.compile("@([a-z.-]+)@");
 
     private LinuxPackages() {}
 

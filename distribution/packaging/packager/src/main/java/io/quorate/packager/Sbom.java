@@ -98,7 +98,7 @@ record Sbom(
                 .filter(componentsByRef::containsKey)
                 .forEach(directDependencies::add);
         SbomComponent application =
-                SbomComponent.named("application", recipe.name(), recipe.version())
+                SbomComponent.of("application", recipe.name(), recipe.version())
                         .withLicense(recipe.license());
         graph.put(application.ref(), List.copyOf(directDependencies));
         return new Sbom(application, List.copyOf(componentsByRef.values()), graph);

@@ -11,7 +11,7 @@ import java.util.Map;
 /** A CycloneDX component: one part of a distribution. */
 record SbomComponent(Map<String, Object> fields) {
     /** Creates a component without a package URL. */
-    static SbomComponent named(String type, String name, String version) {
+    static SbomComponent of(String type, String name, String version) {
         return new SbomComponent(
                 Map.of(
                         "type",
@@ -26,7 +26,7 @@ record SbomComponent(Map<String, Object> fields) {
 
     /** Creates a library component with the package URL that vulnerability scanners use. */
     static SbomComponent library(String name, String version, String purl) {
-        return named("library", name, version).withField("purl", purl).withField("bom-ref", purl);
+        return of("library", name, version).withField("purl", purl).withField("bom-ref", purl);
     }
 
     SbomComponent withField(String field, Object value) {

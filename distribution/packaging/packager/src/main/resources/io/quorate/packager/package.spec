@@ -29,14 +29,14 @@ cp --archive --link "%{payload}/." "%{buildroot}"
 # Runs in posttrans rather than post: during an upgrade the old jars still exist in post, and the JVM cannot start with
 # both.
 %posttrans
-@installed.sh@
+@after-install.sh@
 
 %preun
 [ "$1" = 0 ] || exit 0
-@leaving.sh@
+@before-remove.sh@
 
 %postun
-@removed.sh@
+@after-remove.sh@
 
 %files
 %defattr(-,root,root,-)

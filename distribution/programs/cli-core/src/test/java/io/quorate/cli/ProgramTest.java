@@ -23,7 +23,7 @@ import java.util.Set;
 
 /** Tests a small sample tool. The expected output has cobra's layout. */
 final class ProgramTest {
-    private static final String HELP_FOOTER = "That was all.";
+    private static final String HELP_FOOTER = "See the manual for details.";
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -38,8 +38,8 @@ final class ProgramTest {
                                 "put [options] <key>",
                                 "Puts a key",
                                 invocations::add,
-                                Flag.integer("limit", "How many").withShorthand("l"),
-                                Flag.bool("prefix", "All that begin so"),
+                                Flag.integer("limit", "maximum number of keys").withShorthand("l"),
+                                Flag.bool("prefix", "match a key prefix"),
                                 Flag.string("order", "ASCEND or DESCEND")
                                         .withChoices("ASCEND", "DESCEND"))
                         .withGroup("Keys");
@@ -47,26 +47,26 @@ final class ProgramTest {
                 Command.parent(
                                 "member <subcommand>",
                                 "Member commands",
-                                "Commands of members",
+                                "Manages cluster members",
                                 Command.leaf(
                                         "list",
                                         "Lists members",
                                         invocation -> {
                                             throw new ExitException(
-                                                    ExitException.BAD_FEATURE, "no list");
+                                                    ExitException.BAD_FEATURE, "listing failed");
                                         }))
                         .withGroup("Cluster");
         Command shellCommand =
-                Command.leaf("shell [a|b]", "Says a or b", invocations::add)
+                Command.leaf("shell [a|b]", "Selects shell a or b", invocations::add)
                         .withChoices("a", "b")
                         .withGroup("Cluster");
         Command rootCommand =
                 Command.parent("tool", "A tool.", "", putCommand, memberCommand, shellCommand)
                         .withPersistentFlags(
-                                Flag.of("endpoints", FlagType.STRINGS, "here", "Where")
+                                Flag.of("endpoints", FlagType.STRINGS, "localhost", "server addresses")
                                         .withHidden(true),
-                                Flag.bool("hex", "In hex").withHidden(true),
-                                Flag.of("timeout", FlagType.DURATION, "5s", "How long")
+                                Flag.bool("hex", "print in hexadecimal").withHidden(true),
+                                Flag.of("timeout", FlagType.DURATION, "5s", "request timeout")
                                         .withHidden(true));
         return new Program(
                         rootCommand, List.of("Keys", "Cluster"), HELP_FOOTER, terminal, environment)
@@ -112,9 +112,9 @@ final class ProgramTest {
 
                 Flags:
                   -h, --help           help for put
-                  -l, --limit int      How many
+                  -l, --limit int      maximum number of keys
                       --order string   ASCEND or DESCEND
-                      --prefix         All that begin so
+                      --prefix         match a key prefix
 
                 """,
                 err());
@@ -172,7 +172,7 @@ final class ProgramTest {
     @Tag("CT-15")
     void uniquePrefixSelectsCommand() {
         assertEquals(4, run("mem", "li"));
-        assertEquals("Error: no list\n", err());
+        assertEquals("Error: listing failed\n", err());
     }
 
     @Test
@@ -192,10 +192,10 @@ final class ProgramTest {
                 Cluster
                   help        Help about any command
                   member      Member commands
-                  shell       Says a or b
+                  shell       Selects shell a or b
 
                 Use "tool [command] --help" for more information about a command.
-                That was all.
+                See the manual for details.
                 """;
         for (String[] args : new String[][] {{}, {"help"}, {"-h"}, {"--help"}}) {
             assertEquals(0, run(args));
@@ -204,7 +204,7 @@ final class ProgramTest {
         assertEquals(0, run("member"));
         assertEquals(
                 """
-                Commands of members
+                Manages cluster members
 
                 Usage:
                   tool member [command]
@@ -216,7 +216,7 @@ final class ProgramTest {
                   -h, --help   help for member
 
                 Use "tool member [command] --help" for more information about a command.
-                That was all.
+                See the manual for details.
                 """,
                 out());
         assertEquals(0, run("help", "foo"));
@@ -239,7 +239,7 @@ final class ProgramTest {
         Map.of(
                         List.of("__complete", "pu"), "put\tPuts a key\n:4\n",
                         List.of("__complete", "member", ""), "list\tLists members\n:4\n",
-                        List.of("__complete", "put", "--p"), "--prefix\tAll that begin so\n:4\n",
+                        List.of("__complete", "put", "--p"), "--prefix\tmatch a key prefix\n:4\n",
                         List.of("__complete", "put", "--order", ""), "ASCEND\nDESCEND\n:0\n",
                         List.of("__complete", "put", "--order="), "ASCEND\nDESCEND\n:0\n",
                         List.of("__complete", "put", "k", ""), ":0\n",
@@ -255,7 +255,7 @@ final class ProgramTest {
     @Tag("CT-03")
     void environmentSetsFlagsAbsentFromCommandLine() {
         Map<String, String> environment =
-                Map.of("TOOL_HEX", "true", "TOOL_TIMEOUT", "no duration", "TOOL_FOO", "1");
+                Map.of("TOOL_HEX", "true", "TOOL_TIMEOUT", "invalid", "TOOL_FOO", "1");
         assertEquals(0, run(environment, "put", "k"));
         FlagValues flags = EnvironmentFlags.apply(invocations.getLast(), "TOOL", Set.of());
         assertTrue(flags.getBoolean("hex"));

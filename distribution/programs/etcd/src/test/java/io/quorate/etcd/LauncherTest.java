@@ -130,8 +130,8 @@ class LauncherTest {
                         + " options: cannot read /nonexistent",
                 "--feature-gates PriorityRequest=true | feature gate PriorityRequest is not"
                         + " supported by this release yet; remove it or keep its default (false)",
-                "--audit-log-calls some | invalid --audit-log-calls \\\"some\\\"; must be writes or"
-                        + " all",
+                "--audit-log-requests some | invalid --audit-log-requests \\\"some\\\"; must be"
+                        + " writes or all",
                 "--audit-setting acme.a=b | --audit-setting refers to the audit plugin"
                         + " \\\"acme\\\", but --audit-plugin is \\\"\\\"",
                 "--limits all | --limits: invalid limit \\\"all\\\": expected a scope (user:NAME,"
@@ -432,9 +432,9 @@ class LauncherTest {
 
     @Test
     void missingPluginsDirectoryIsRejected() {
-        assertEquals(1, run("plugins --plugins-dir=/no/such/folder"));
-        assertEquals("Error: --plugins-dir=/no/such/folder is not a directory\n", text(err));
-        assertTrue(buildConfig("--plugins-dir=/no/such/folder").isEmpty());
+        assertEquals(1, run("plugins --plugins-dir=/no/such/directory"));
+        assertEquals("Error: --plugins-dir=/no/such/directory is not a directory\n", text(err));
+        assertTrue(buildConfig("--plugins-dir=/no/such/directory").isEmpty());
     }
 
     @Test

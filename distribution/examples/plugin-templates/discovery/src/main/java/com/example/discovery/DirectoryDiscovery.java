@@ -24,7 +24,7 @@ import java.util.stream.LongStream;
  */
 public final class DirectoryDiscovery implements DiscoveryProvider {
     /** The plugin name that users pass on the command line. */
-    static final String NAME = "folder";
+    static final String NAME = "directory";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
@@ -91,7 +91,7 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
     private static void claimSlot(Path directory, List<Path> slots, String localEntry)
             throws IOException {
         Path tempFile =
-                Files.writeString(directory.resolve("draft-" + UUID.randomUUID()), localEntry);
+                Files.writeString(directory.resolve("tmp-" + UUID.randomUUID()), localEntry);
         try {
             for (Path slot : slots) {
                 try {

@@ -13,7 +13,7 @@ import java.util.Set;
  */
 public final class HeapStorage implements StorageProvider {
     /** The plugin name that users pass on the command line. */
-    static final String NAME = "skeleton";
+    static final String NAME = "heap";
 
     @Override
     public String name() {
@@ -22,7 +22,7 @@ public final class HeapStorage implements StorageProvider {
 
     @Override
     public String description() {
-        return "in-memory state, persisted in a journal";
+        return "in-memory state store, persisted in a journal";
     }
 
     @Override

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Implements the {@link StateStore} contract with a {@link State} and a {@link Journal}. A lazy
+ * Implements the {@link StateStore} contract with a {@link HeapState} and a {@link Journal}. A lazy
  * commit changes only the heap, because the engine can replay it from the Raft log. A synced commit
  * writes all changes since the previous sync. Writers synchronize on the store, and readers take no
  * lock.
@@ -40,7 +40,7 @@ final class HeapStore implements StateStore {
     private final Journal journal;
     private final List<Op> unsyncedOps = new ArrayList<>();
     private final AtomicReference<SnapshotInstaller> installer = new AtomicReference<>();
-    private volatile State state;
+    private volatile HeapState state;
     private volatile LogPosition durableApplied;
     private volatile StorageException failure;
     private volatile boolean closed;
@@ -91,7 +91,7 @@ final class HeapStore implements StateStore {
         });
     }
 
-    private State currentState() {
+    private HeapState currentState() {
         if (closed) throw new StorageException.ClosedException("state store " + HeapStorage.NAME);
         if (failure != null) throw failure;
         return state;
@@ -153,7 +153,7 @@ final class HeapStore implements StateStore {
 
     @Override
     public ReadView view() {
-        return new View(currentState());
+        return new HeapReadView(currentState());
     }
 
     @Override
@@ -228,7 +228,7 @@ final class HeapStore implements StateStore {
             prepare();
             synchronized (HeapStore.this) {
                 runIo(() -> journal.replace(stagedFile));
-                state = State.EMPTY.with(records);
+                state = HeapState.EMPTY.with(records);
                 markDurable();
             }
             installer.set(null);

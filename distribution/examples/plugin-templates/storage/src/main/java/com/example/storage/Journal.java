@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The files that persist a state, numbered consecutively: a base file with all records, followed by
+ * The files that persist a store, numbered consecutively: a base file with all records, followed by
  * delta files with later changes.
  *
  * <p>Each file is written under a temporary name, synced and then renamed. After a crash it is
@@ -54,7 +54,7 @@ final class Journal {
     }
 
     /** Rebuilds the state from the files. */
-    State replay() throws IOException {
+    HeapState replay() throws IOException {
         long head =
                 lastCommittedNumber()
                         .orElseThrow(
@@ -67,7 +67,7 @@ final class Journal {
                         .mapToLong(Journal::fileNumber)
                         .max()
                         .orElse(1);
-        State state = State.EMPTY;
+        HeapState state = HeapState.EMPTY;
         long nextNumber = firstNumber;
         long totalBytes = 0;
         for (Path file : files) {

@@ -8,7 +8,7 @@ import java.util.Map;
 class TransportTest extends TransportContract {
     @Override
     protected TransportProvider provider() {
-        return new MarkedTransport();
+        return new QosTransport();
     }
 
     @Override

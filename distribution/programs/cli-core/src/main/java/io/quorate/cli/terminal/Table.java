@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A bordered text table in etcdctl's style, with centred upper-case headings and right-aligned
+ * A bordered text table in etcdctl's style, with centered upper-case headings and right-aligned
  * values.
  */
 public final class Table {
@@ -32,11 +32,11 @@ public final class Table {
         int[] widths = columnWidths();
         StringBuilder out = new StringBuilder();
         appendBorder(out, widths, "┌", "┬", "┐");
-        List<String> centredHeadings = new ArrayList<>();
+        List<String> centeredHeadings = new ArrayList<>();
         for (int i = 0; i < widths.length; i++) {
-            centredHeadings.add(centre(headings.get(i), widths[i]));
+            centeredHeadings.add(center(headings.get(i), widths[i]));
         }
-        appendRow(out, centredHeadings);
+        appendRow(out, centeredHeadings);
         if (!rows.isEmpty()) appendBorder(out, widths, "├", "┼", "┤");
         for (List<String> row : rows) {
             List<String> cells = new ArrayList<>();
@@ -62,7 +62,7 @@ public final class Table {
         return widths;
     }
 
-    private static String centre(String text, int width) {
+    private static String center(String text, int width) {
         int leftPadding = (width - text.length()) / 2;
         return " ".repeat(leftPadding) + text + " ".repeat(width - text.length() - leftPadding);
     }

@@ -12,7 +12,7 @@ import java.util.List;
 final class TableTest {
     @Test
     @Tag("CT-07")
-    void headingsAreCentredAndValuesRightAligned() {
+    void headingsAreCenteredAndValuesRightAligned() {
         List<List<String>> rows =
                 List.of(
                         List.of("127.0.0.1:2379", "3063531522"),

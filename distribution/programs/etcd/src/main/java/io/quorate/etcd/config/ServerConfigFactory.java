@@ -491,10 +491,10 @@ public final class ServerConfigFactory {
     }
 
     private Audit buildAuditConfig() {
-        String mode = values.string("audit-log-calls");
+        String mode = values.string("audit-log-requests");
         if (!mode.equals("writes") && !mode.equals("all")) {
             throw new ConfigException(
-                    "invalid --audit-log-calls \"" + mode + "\"; must be writes or all");
+                    "invalid --audit-log-requests \"" + mode + "\"; must be writes or all");
         }
         String plugin = values.string("audit-plugin");
         return new Audit(

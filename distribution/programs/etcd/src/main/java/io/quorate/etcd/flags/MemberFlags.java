@@ -47,7 +47,7 @@ final class MemberFlags {
                             "10000",
                             "",
                             Support.SUPPORTED,
-                            "Number of applied entries between checkpoints of the state.",
+                            "Number of applied entries between checkpoints of the state store.",
                             "A checkpoint is deferred until these entries total 32 MiB or their"
                                     + " number reaches twenty times this value."),
                     ServerFlag.of(

@@ -68,8 +68,8 @@ final class PluginFlags {
                             "",
                             Support.SUPPORTED,
                             "Transport plugin for peer traffic: tcp, http2, or rafthttp for a"
-                                    + " cluster that includes etcd members. All members must use the"
-                                    + " same transport.",
+                                    + " cluster that includes upstream etcd members. All members"
+                                    + " must use the same transport.",
                             ""),
                     ServerFlag.of(
                             "transport-setting",

@@ -35,7 +35,7 @@ class PluginGuidesIT {
 
     @Test
     void pluginTemplatesPassTcksAndRunACluster() throws Exception {
-        Path directory = members.newDirectory("skeletons");
+        Path directory = members.newDirectory("templates");
         Map<String, String> environment = new HashMap<>(VendorGuideIT.environment(directory));
         environment.keySet().removeIf(name -> name.startsWith("ETCD"));
         environment.merge("MAVEN_OPTS", " -Dtest=" + TCK_TESTS, String::concat);
@@ -44,11 +44,11 @@ class PluginGuidesIT {
 
         String output = VendorGuideIT.runScript(script(), directory, environment);
 
-        for (String plugin : List.of("acme", "folder", "marked")) {
+        for (String plugin : List.of("acme", "directory", "qos")) {
             assertTrue(output.contains("installed " + plugin + " 1.0.0"), output);
         }
-        assertTrue(output.contains("greeting\nby three plugins\n"), output);
-        Path project = directory.resolve("mine");
+        assertTrue(output.contains("greeting\nhello\n"), output);
+        Path project = directory.resolve("my-plugins");
         assertTrue(
                 Files.readString(project.resolve("b.etcd/member/state/STAMP"))
                         .startsWith("plugin=acme\n"));

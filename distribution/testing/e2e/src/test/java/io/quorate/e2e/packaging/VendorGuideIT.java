@@ -77,7 +77,7 @@ class VendorGuideIT {
                         .matcher(output)
                         .find(),
                 output);
-        assertTrue(output.contains("greeting\nkept by RocksDB\n"), output);
+        assertTrue(output.contains("greeting\nstored in RocksDB\n"), output);
         assertTrue(output.contains("was written by \\\"rocks\\\""), output);
         List<String> hashes = output.lines().filter(line -> line.matches("[0-9]+, 2, -1")).toList();
         assertEquals(2, hashes.size(), output);

@@ -7,16 +7,16 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
 
-/** A read view of one {@link State}. Thread-safe. */
-final class View implements ReadView {
-    private final State state;
+/** A read view of one {@link HeapState}. Thread-safe. */
+final class HeapReadView implements ReadView {
+    private final HeapState state;
     private volatile boolean closed;
 
-    View(State state) {
+    HeapReadView(HeapState state) {
         this.state = state;
     }
 
-    private State requireOpen() {
+    private HeapState requireOpen() {
         if (closed) throw new StorageException.ClosedException("read view");
         return state;
     }

@@ -16,10 +16,10 @@ import java.util.List;
  * Defines how bytes are sent on a connection. This factory sends them unchanged, and sets the DSCP
  * value of the socket.
  */
-record MarkedPipeFactory(int dscp) implements PipeFactory {
+record QosPipeFactory(int dscp) implements PipeFactory {
     @Override
     public String name() {
-        return MarkedTransport.NAME;
+        return QosTransport.NAME;
     }
 
     @Override
@@ -42,18 +42,18 @@ record MarkedPipeFactory(int dscp) implements PipeFactory {
     }
 
     @Override
-    public Pipe accept(Socket raw, InputStream in, OutputStream out) throws IOException {
-        return markedPipe(raw, in, out);
+    public Pipe accept(Socket socket, InputStream in, OutputStream out) throws IOException {
+        return newPipe(socket, in, out);
     }
 
     @Override
-    public Pipe connect(Socket raw, InputStream in, OutputStream out, MemberUrl url)
+    public Pipe connect(Socket socket, InputStream in, OutputStream out, MemberUrl url)
             throws IOException {
-        return markedPipe(raw, in, out);
+        return newPipe(socket, in, out);
     }
 
-    private Pipe markedPipe(Socket raw, InputStream in, OutputStream out) throws IOException {
-        raw.setTrafficClass(dscp << 2);
-        return new SocketPipe(raw, in, out);
+    private Pipe newPipe(Socket socket, InputStream in, OutputStream out) throws IOException {
+        socket.setTrafficClass(dscp << 2);
+        return new SocketPipe(socket, in, out);
     }
 }

@@ -20,15 +20,15 @@ import java.util.function.Function;
  * @param trees one tree per keyspace, by keyspace ID
  * @param bytes the total size of all keys and values
  */
-record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long bytes) {
-    static final State EMPTY = new State(LogPosition.NONE, Map.of(), 0);
+record HeapState(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long bytes) {
+    static final HeapState EMPTY = new HeapState(LogPosition.NONE, Map.of(), 0);
 
     ByteTree<byte[]> tree(Keyspace keyspace) {
         return trees.getOrDefault(keyspace.id(), ByteTree.empty());
     }
 
     /** Returns the state after applying the changes. */
-    State with(ChangeSet changes) {
+    HeapState with(ChangeSet changes) {
         Map<Integer, ByteTree.Editor<byte[]>> editors = new HashMap<>();
         Function<Keyspace, ByteTree.Editor<byte[]>> editorFor =
                 keyspace -> editors.computeIfAbsent(keyspace.id(), id -> tree(keyspace).edit());
@@ -50,7 +50,7 @@ record State(LogPosition applied, Map<Integer, ByteTree<byte[]>> trees, long byt
         }
         Map<Integer, ByteTree<byte[]>> newTrees = new HashMap<>(trees);
         editors.forEach((id, editor) -> newTrees.put(id, editor.build()));
-        return new State(changes.applied(), newTrees, totalBytes);
+        return new HeapState(changes.applied(), newTrees, totalBytes);
     }
 
     private static long size(byte[] key, byte[] value) {

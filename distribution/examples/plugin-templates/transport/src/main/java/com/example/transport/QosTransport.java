@@ -11,9 +11,9 @@ import io.quorate.transport.common.framed.FramedTransport;
  * A TCP peer transport that marks its packets with a DSCP value, so that a congested network
  * prioritizes them.
  */
-public final class MarkedTransport implements TransportProvider {
+public final class QosTransport implements TransportProvider {
     /** The plugin name that users pass on the command line. */
-    static final String NAME = "marked";
+    static final String NAME = "qos";
 
     private static final int EXPEDITED_FORWARDING = 46;
 
@@ -41,6 +41,6 @@ public final class MarkedTransport implements TransportProvider {
     public Transport open(TransportEnv env, TransportHandler handler) {
         Settings settings = env.settings();
         int dscp = (int) settings.getLong("dscp", EXPEDITED_FORWARDING, 0, 63);
-        return FramedTransport.open(env, settings, handler, new MarkedPipeFactory(dscp));
+        return FramedTransport.open(env, settings, handler, new QosPipeFactory(dscp));
     }
 }
