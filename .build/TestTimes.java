@@ -29,13 +29,15 @@ public final class TestTimes {
     /** The times of one test class, or their sum for a module. */
     private record Timing(String module, String name, double seconds, double busySeconds) {
         Timing plus(Timing other) {
-            return new Timing(module, name, seconds + other.seconds, busySeconds + other.busySeconds);
+            return new Timing(
+                    module, name, seconds + other.seconds, busySeconds + other.busySeconds);
         }
     }
 
     public static void main(String[] args) throws IOException {
         Path base = Path.of(args[0]);
-        TreeMap<Long, Long> busySamples = args.length > 1 ? samples(Path.of(args[1])) : new TreeMap<>();
+        TreeMap<Long, Long> busySamples =
+                args.length > 1 ? samples(Path.of(args[1])) : new TreeMap<>();
         List<Timing> classes = new ArrayList<>();
         Files.walkFileTree(
                 base,
@@ -69,7 +71,9 @@ public final class TestTimes {
         Map<String, Timing> modules = new TreeMap<>();
         for (Timing timing : classes) {
             modules.merge(
-                    timing.module, new Timing(timing.module, "", timing.seconds, timing.busySeconds), Timing::plus);
+                    timing.module,
+                    new Timing(timing.module, "", timing.seconds, timing.busySeconds),
+                    Timing::plus);
         }
         print("module", modules.values().stream().toList(), Integer.MAX_VALUE);
         System.out.println();
@@ -82,7 +86,11 @@ public final class TestTimes {
         if (!suite.find()) return new Timing(module, name, 0, 0);
         double seconds = Double.parseDouble(suite.group(1).replace(",", ""));
         long start = end - (long) (seconds * 1000);
-        return new Timing(module, name, seconds, (busyAt(busySamples, end) - busyAt(busySamples, start)) / 1000);
+        return new Timing(
+                module,
+                name,
+                seconds,
+                (busyAt(busySamples, end) - busyAt(busySamples, start)) / 1000);
     }
 
     /** Returns the cumulative busy milliseconds at a time, interpolated between samples. */
@@ -113,7 +121,9 @@ public final class TestTimes {
                 .forEach(timing ->
                         System.out.printf(
                                 "%-64s %8.1f %8.1f %7.0f%%%n",
-                                timing.name.isEmpty() ? timing.module : timing.module + " " + timing.name,
+                                timing.name.isEmpty()
+                                        ? timing.module
+                                        : timing.module + " " + timing.name,
                                 timing.seconds,
                                 timing.busySeconds,
                                 timing.seconds == 0

@@ -82,10 +82,10 @@ class EmbeddedIT {
     @Test
     void onDiskDataSurvivesRestart(@TempDir Path directory) {
         try (var server = EmbeddedServer.onDisk(directory)) {
-            putWithRetry(server.endpoint(), "kept");
+            putWithRetry(server.endpoint(), "before-restart");
         }
         try (var server = EmbeddedServer.onDisk(directory)) {
-            assertEquals("kept", get(server.endpoint()));
+            assertEquals("before-restart", get(server.endpoint()));
         }
     }
 
@@ -95,13 +95,13 @@ class EmbeddedIT {
             int firstLeader = cluster.leader();
             cluster.stop(firstLeader);
             int secondLeader = cluster.leader();
-            putWithRetry(cluster.endpoints().get(secondLeader), "meanwhile");
+            putWithRetry(cluster.endpoints().get(secondLeader), "after-failover");
             cluster.stop(secondLeader);
             assertThrows(IllegalStateException.class, cluster::leader);
 
             cluster.start(firstLeader);
 
-            assertEquals("meanwhile", get(cluster.endpoints().get(firstLeader)));
+            assertEquals("after-failover", get(cluster.endpoints().get(firstLeader)));
         }
     }
 

@@ -48,8 +48,7 @@ final class JarMetadata {
 
     private static SbomComponent fromFileName(String fileName) {
         Matcher matcher = JAR_NAME_PATTERN.matcher(fileName);
-        return SbomComponent.of(
-                "library", matcher.replaceFirst("$1"), matcher.replaceFirst("$2"));
+        return SbomComponent.of("library", matcher.replaceFirst("$1"), matcher.replaceFirst("$2"));
     }
 
     /**

@@ -63,7 +63,11 @@ final class ProgramTest {
         Command rootCommand =
                 Command.parent("tool", "A tool.", "", putCommand, memberCommand, shellCommand)
                         .withPersistentFlags(
-                                Flag.of("endpoints", FlagType.STRINGS, "localhost", "server addresses")
+                                Flag.of(
+                                                "endpoints",
+                                                FlagType.STRINGS,
+                                                "localhost",
+                                                "server addresses")
                                         .withHidden(true),
                                 Flag.bool("hex", "print in hexadecimal").withHidden(true),
                                 Flag.of("timeout", FlagType.DURATION, "5s", "request timeout")

@@ -64,7 +64,7 @@ class DistributionDefaultsTest {
         assertEquals(
                 "static",
                 buildConfig("--initial-cluster=default=http://b:1").bootstrap().discovery());
-        assertEquals("own", buildConfig("--discovery-plugin=own").bootstrap().discovery());
+        assertEquals("acme", buildConfig("--discovery-plugin=acme").bootstrap().discovery());
     }
 
     @Test

@@ -130,9 +130,9 @@ class FlagTableTest {
             throws UsageException {
         ServerFlag.Support support =
                 switch (spec.support) {
-                    case "works" -> ServerFlag.Support.SUPPORTED;
-                    case "harmless" -> ServerFlag.Support.NO_EFFECT;
-                    case "refused" -> ServerFlag.Support.DEFAULT_ONLY;
+                    case "supported" -> ServerFlag.Support.SUPPORTED;
+                    case "no-effect" -> ServerFlag.Support.NO_EFFECT;
+                    case "default-only" -> ServerFlag.Support.DEFAULT_ONLY;
                     default -> throw new IllegalArgumentException(spec.support);
                 };
         assertEquals(support, ServerFlags.get(name).support(), name);

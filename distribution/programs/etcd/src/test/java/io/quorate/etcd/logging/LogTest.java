@@ -72,11 +72,11 @@ class LogTest {
     void thirdPartyLoggersAreNamedAndLogOnlyWarnings() {
         System.Logger logger = new JsonLogger("io.helidon.webserver", capturedLog.log());
         logger.log(System.Logger.Level.INFO, "bound");
-        logger.log(System.Logger.Level.WARNING, "odd {0}", "thing");
+        logger.log(System.Logger.Level.WARNING, "closing {0}", "socket");
         assertFalse(capturedLog.containsLine("bound"));
         assertTrue(
                 capturedLog.containsLine(
-                        "\"logger\":\"io.helidon.webserver\"", "\"msg\":\"odd thing\""));
+                        "\"logger\":\"io.helidon.webserver\"", "\"msg\":\"closing socket\""));
         new JsonLogger("io.quorate.engine.raft", capturedLog.log())
                 .log(System.Logger.Level.INFO, "became leader");
         assertTrue(capturedLog.containsLine("\"logger\":\"raft\"", "became leader"));
@@ -85,7 +85,7 @@ class LogTest {
     @Test
     @Tag("PK-16")
     void repeatedMessagesAreSampled() {
-        for (int i = 0; i < 1000; i++) capturedLog.log().info("again");
+        for (int i = 0; i < 1000; i++) capturedLog.log().info("repeated");
         long lineCount = capturedLog.text().lines().count();
         // The first 100 plus 9 samples; the count restarts whenever the clock enters a new second.
         assertTrue(lineCount >= 109 && lineCount < 1000, "lines " + lineCount);

@@ -132,7 +132,7 @@ final class RangeCacheTest {
             readSerializable(keyRequest("k" + i));
         }
         assertEquals("response 1", readSerializable(keyRequest("k0")));
-        readSerializable(keyRequest("one more"));
+        readSerializable(keyRequest("overflow"));
         assertEquals("response 1", readSerializable(keyRequest("k0")));
         assertEquals("response 2050", readSerializable(keyRequest("k1")));
     }

@@ -74,10 +74,11 @@ final class NamespaceTest {
     @Test
     void unboundedRangeIsLimitedToNamespace() {
         directClient.kv().put("a0", "just past namespace a/");
-        clientA.kv().put("k", "ours");
-        clientB.kv().put("k", "other");
-        assertEquals("ours", clientA.kv().get("k").orElseThrow().getValue().toStringUtf8());
-        assertEquals("other", directClient.kv().get("b/k").orElseThrow().getValue().toStringUtf8());
+        clientA.kv().put("k", "value-a");
+        clientB.kv().put("k", "value-b");
+        assertEquals("value-a", clientA.kv().get("k").orElseThrow().getValue().toStringUtf8());
+        assertEquals(
+                "value-b", directClient.kv().get("b/k").orElseThrow().getValue().toStringUtf8());
         assertEquals(List.of("k"), allKeys(clientA));
         List<String> streamedKeys = new ArrayList<>();
         var range = RangeRequest.newBuilder().setKey(Keys.of("k")).setRangeEnd(Keys.unboundedEnd());
@@ -104,7 +105,7 @@ final class NamespaceTest {
 
     @Test
     void transactionsAreNamespaced() {
-        directClient.kv().put("t", "elsewhere");
+        directClient.kv().put("t", "outside");
         Compare keyIsAbsent =
                 Compare.newBuilder()
                         .setKey(Keys.of("t"))

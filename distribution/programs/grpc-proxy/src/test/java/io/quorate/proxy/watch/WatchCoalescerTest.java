@@ -96,7 +96,7 @@ final class WatchCoalescerTest {
         TestWatchStream watch = openWatchStream().create(TestWatchStream.prefixRequest("next/"));
         watch.expect("0 created @0");
         directClient.kv().put("next/a", "1");
-        directClient.kv().put("elsewhere", "2");
+        directClient.kv().put("unwatched", "2");
         client.kv().put("next/b", "3");
         directClient.kv().delete("next/a");
         watch.expect("0 @1: next/a=1 (1)", "0 @3: next/b=3 (3)", "0 @4: del next/a (4)");
@@ -176,14 +176,14 @@ final class WatchCoalescerTest {
     void filtersAndPrevKvApplyPerWatch() {
         TestWatchStream watch = openWatchStream();
         watch.create(
-                TestWatchStream.keyRequest("own").addFilters(FilterType.NOPUT).setPrevKv(true));
+                TestWatchStream.keyRequest("key").addFilters(FilterType.NOPUT).setPrevKv(true));
         watch.expect("0 created @0");
-        watch.create(TestWatchStream.keyRequest("own").addFilters(FilterType.NODELETE));
+        watch.create(TestWatchStream.keyRequest("key").addFilters(FilterType.NODELETE));
         watch.expect("1 created @0");
-        directClient.kv().put("own", "a");
-        watch.expect("1 @1: own=a (1)");
-        directClient.kv().delete("own");
-        watch.expect("0 @2: del own was a (2)");
+        directClient.kv().put("key", "a");
+        watch.expect("1 @1: key=a (1)");
+        directClient.kv().delete("key");
+        watch.expect("0 @2: del key was a (2)");
     }
 
     @Test
@@ -212,7 +212,7 @@ final class WatchCoalescerTest {
         TestWatchStream watch = openWatchStream();
         watch.create(TestWatchStream.keyRequest("progress"));
         watch.expect("0 created @0");
-        watch.create(TestWatchStream.keyRequest("quiet"));
+        watch.create(TestWatchStream.keyRequest("idle"));
         watch.expect("1 created @0");
         for (int i = 1; i <= 20; i++) {
             directClient.kv().put("progress", "v" + i);
@@ -232,7 +232,7 @@ final class WatchCoalescerTest {
                 openWatchStream()
                         .create(TestWatchStream.keyRequest("notify").setProgressNotify(true));
         progressWatch.expect("0 created @0", "0 @0");
-        directClient.kv().put("elsewhere", "x");
+        directClient.kv().put("unwatched", "x");
         WatchResponse progress = progressWatch.next();
         while (progress.getHeader().getRevision() == baseRevision) {
             progress = progressWatch.next();
@@ -267,7 +267,7 @@ final class WatchCoalescerTest {
 
     @Test
     void compactedWatchIsCanceledWhileOthersResume() {
-        TestWatchStream idleWatch = openWatchStream().create(TestWatchStream.keyRequest("quiet"));
+        TestWatchStream idleWatch = openWatchStream().create(TestWatchStream.keyRequest("idle"));
         idleWatch.expect("0 created @0");
         for (int i = 1; i <= 9; i++) {
             directClient.kv().put("busy", "v" + i);
@@ -286,8 +286,8 @@ final class WatchCoalescerTest {
         ClientListener thirdListener = member.openListener();
         resources.add(thirdListener);
         proxy.setEndpoints(List.of(thirdListener.endpoint()));
-        directClient.kv().put("quiet", "still there");
-        idleWatch.expect("0 @10: quiet=still there (10)");
+        directClient.kv().put("idle", "resumed");
+        idleWatch.expect("0 @10: idle=resumed (10)");
     }
 
     @Test
