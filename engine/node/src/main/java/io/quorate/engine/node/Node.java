@@ -42,7 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One member of a cluster: Raft over a log, and the state machine that results from it. Most of the
+ * One member of a cluster: Raft over a log, and the state machine to which committed entries are applied. Most of the
  * work is done by the {@link RaftLoop} and the {@link ApplyLoop}. The module's README describes the
  * write path, the read path and failure handling.
  *
@@ -79,7 +79,7 @@ public final class Node implements AutoCloseable {
      * loops are running, which is before the first election. The node takes ownership of the log
      * and the store: {@link #close} closes them, and so does a failed start.
      *
-     * @throws StorageException if the log or the state is unusable; the message gives the next step
+     * @throws StorageException if the log or the state store is unusable; the message gives the next step
      * @throws IllegalArgumentException if the configuration is invalid or does not match the data
      */
     public static Node start(
@@ -192,7 +192,7 @@ public final class Node implements AutoCloseable {
         } else {
             components.publisher.publish();
             // A single-member cluster needs no election tick advance. The member list is empty if
-            // the state was never flushed, so that case is treated as a larger cluster.
+            // the state store was never flushed, so that case is treated as a larger cluster.
             tickAdvance =
                     members.size() != 1
                             ? components.peers.flatMap(this::startTickAdvance)

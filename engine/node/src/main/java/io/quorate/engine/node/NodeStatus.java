@@ -14,8 +14,8 @@ import java.util.List;
  * @param committedIndex the highest log index known to be committed
  * @param appliedIndex the highest log index that is visible to reads
  * @param learner whether this member is a learner
- * @param dbSize the size of the state on disk, in bytes
- * @param dbSizeInUse the bytes of the state that hold live data
+ * @param dbSize the size of the state store on disk, in bytes
+ * @param dbSizeInUse the bytes of the state store that hold live data
  * @param clusterVersion such as {@code 3.7.0}; empty until the cluster has set one
  * @param members all members, sorted by unsigned ID
  */

@@ -98,8 +98,8 @@ final class ShutdownCoordinator {
     private static String failureMessage(Throwable cause) {
         return switch (cause) {
             case StorageException.NoSpaceException e ->
-                    "no space left for the Raft log or the state; free space on the disk of the"
-                            + " data directory, then restart this member";
+                    "no space left for the Raft log or the state store; free space on the disk"
+                            + " of the data directory, then restart this member";
             case StorageException.CorruptionException e
                     when e.getCause() instanceof UnsupportedEntryException ->
                     "stopping before a log entry that this release cannot apply exactly as the"
@@ -115,7 +115,7 @@ final class ShutdownCoordinator {
         };
     }
 
-    /** Handles the removal of this member, as learned from the state or from a peer. */
+    /** Handles the removal of this member, as learned from the state machine or from a peer. */
     void onRemoved() {
         if (!removed.compareAndSet(false, true)) {
             return;

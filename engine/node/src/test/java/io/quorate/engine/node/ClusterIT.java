@@ -369,7 +369,7 @@ final class ClusterIT {
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(pendingWrite));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.put("key", "more")));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.node.readBarrier()));
-            // No later entry reached the failed member's state.
+            // No later entry reached the failed member's state store.
             assertEquals(1, store.outOfMemoryCommits());
             assertEquals(appliedIndex, store.applied().index());
             leader.close();

@@ -47,7 +47,7 @@ class FileBackendTest {
         try (var restartedMember = start(TestMember.CONFIG)) {
             assertTrue(
                     restartedMember.node.appliedIndex() >= appliedIndex,
-                    "the state must not need a replay");
+                    "the state store must not need a replay");
             restartedMember.awaitReady();
             assertEquals("v1999", text(restartedMember.get("k99").value()));
             assertEquals(2_001, restartedMember.node.state().revision());
@@ -100,7 +100,8 @@ class FileBackendTest {
                 await(member.node.propose(new Command.Compact(revision, true)));
             }
             assertTrue(member.node.appliedIndex() > 8_000);
-            // The log is compacted after the state is flushed, which may finish after the writes.
+            // The log is compacted after the state store is flushed, which may finish after the
+            // writes.
             until(() -> {
                 await(member.put("k", value));
                 return writtenLog.lastIndex() - writtenLog.baseIndex() < maxEntries;

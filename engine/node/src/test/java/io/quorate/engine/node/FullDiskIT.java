@@ -231,7 +231,7 @@ class FullDiskIT {
             List<Alarm> alarms = List.of(noSpaceAlarm(laggingReplica.node));
             Node healthyMember = leader.node;
             until(() -> healthyMember.state().alarms().equals(alarms));
-            assertEquals("old", laggingReplica.getLocally("k"), "the old state must be intact");
+            assertEquals("old", laggingReplica.getLocally("k"), "the old state store must be intact");
 
             state.release();
             until(() -> "new".equals(laggingReplica.getLocally("k")));
@@ -407,7 +407,7 @@ class FullDiskIT {
             log.fillDisk();
             cluster.network.rejoin(laggingReplica.id());
             until(() -> log.failedResets() > 0);
-            // Each retry flushes the state, which would normally trigger log compaction.
+            // Each retry flushes the state store, which would normally trigger log compaction.
             cluster.awaitTicks(3 * DiskSpaceMonitor.RETRY_TICKS);
             assertFalse(laggingReplica.failure.isDone());
             assertTrue(log.failedResets() < 2 * 3, "the reset must be retried only periodically");

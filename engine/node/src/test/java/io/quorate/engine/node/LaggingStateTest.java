@@ -60,7 +60,7 @@ final class LaggingStateTest {
                 log = log.crash(DURABLE_ONLY);
                 try (Replica learner =
                         cluster.startAdded(
-                                addedMember, log, stateAt(log, index), Optional.empty())) {
+                                addedMember, log, stateStoreAt(log, index), Optional.empty())) {
                     await(learner.node.ready());
                     assertEquals("after", learner.get("key"), "index " + index);
                     assertEquals(1, learner.metric("etcd_server_is_learner"), "index " + index);
@@ -119,7 +119,7 @@ final class LaggingStateTest {
             for (long index = 0; index <= log.lastIndex(); index++) {
                 SimulatedLog logCopy = log.crash(DURABLE_ONLY);
                 try (Replica forcedReplica =
-                        cluster.startForced("a", logCopy, stateAt(logCopy, index))) {
+                        cluster.startForced("a", logCopy, stateStoreAt(logCopy, index))) {
                     await(forcedReplica.node.ready());
                     assertEquals("value", forcedReplica.get("key"), "index " + index);
                     assertEquals(1, forcedReplica.node.state().members().size(), "index " + index);
@@ -130,8 +130,8 @@ final class LaggingStateTest {
 
     @Test
     void stateOfAnotherMemberIsRejectedWithoutResettingLog() {
-        var otherMembersState = new SimulatedStore();
-        try (var member = new TestMember(new SimulatedLog(), otherMembersState).awaitReady()) {
+        var otherMembersStore = new SimulatedStore();
+        try (var member = new TestMember(new SimulatedLog(), otherMembersStore).awaitReady()) {
             for (int i = 0; i < 10; i++) await(member.put("key", "value"));
         }
         NodeConfig config = TestMember.memberConfig("x", Map.of("x", List.of("http://x:1")), "t");
@@ -145,13 +145,13 @@ final class LaggingStateTest {
                         StorageException.CorruptionException.class,
                         () ->
                                 new TestMember(
-                                        config, ownLog, otherMembersState.crash(DURABLE_ONLY)));
+                                        config, ownLog, otherMembersStore.crash(DURABLE_ONLY)));
         assertTrue(exception.getMessage().contains("is not a member"), exception.getMessage());
         assertEquals(0, ownLog.crash(DURABLE_ONLY).baseIndex());
     }
 
     /** Returns a state store that has applied the log up to and including an index. */
-    private static SimulatedStore stateAt(SimulatedLog log, long index) {
+    private static SimulatedStore stateStoreAt(SimulatedLog log, long index) {
         var store = new SimulatedStore();
         try (StateMachine state = StateMachine.open(store)) {
             LogReplayer.replay(log, index, state, command -> true);

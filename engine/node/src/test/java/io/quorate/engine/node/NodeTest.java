@@ -86,7 +86,7 @@ class NodeTest {
     }
 
     /**
-     * Returns the number of applied entries that Raft has not been told about when the proposal
+     * Returns the number of applied entries that have not been reported to Raft when the proposal
      * completes.
      */
     private long raftAppliedLag(Command command) {

@@ -134,7 +134,7 @@ final class PeerManagerTest {
                         List.of()));
     }
 
-    /** Records the peers that it is told to dial. */
+    /** Records the peers that are registered for dialing. */
     private static final class RecordingTransport implements Transport {
         final List<Peer> dialedPeers = new CopyOnWriteArrayList<>();
 

@@ -120,7 +120,7 @@ class RestartTest {
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () -> new TestMember(survivingLog, emptyStore));
-        assertTrue(exception.getMessage().contains("restore log and state from the same backup"));
+        assertTrue(exception.getMessage().contains("log and state store from the same backup"));
         assertTrue(
                 survivingLog.isClosed() && emptyStore.isClosed(),
                 "a failed start must close the log and the store");
@@ -254,13 +254,13 @@ class RestartTest {
     @Tag("CS-01")
     void initialClusterMustListThisMember() {
         NodeConfig config =
-                TestMember.memberConfig("me", Map.of("you", List.of("http://y:1")), "t");
+                TestMember.memberConfig("local", Map.of("peer", List.of("http://y:1")), "t");
         var exception =
                 assertThrows(
                         IllegalArgumentException.class,
                         () -> new TestMember(config, new SimulatedLog(), new SimulatedStore()));
         assertEquals(
-                "couldn't find local name \"me\" in the initial cluster configuration",
+                "couldn't find local name \"local\" in the initial cluster configuration",
                 exception.getMessage());
     }
 

@@ -518,7 +518,7 @@ final class SnapshotIT {
         }
     }
 
-    /** A log that fails right after a snapshot has replaced the state. */
+    /** A log that fails right after a snapshot has replaced the state store. */
     private static final class FailOnResetLog extends ForwardingRaftLog {
         private FailOnResetLog(RaftLog log) {
             super(log);

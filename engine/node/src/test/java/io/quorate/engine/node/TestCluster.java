@@ -202,7 +202,7 @@ public final class TestCluster implements AutoCloseable {
                 directory == null ? TICK : TICK_WITH_FILES);
     }
 
-    /** Starts an initial member on the given log and state. */
+    /** Starts an initial member on the given log and state store. */
     public Replica start(String name, RaftLog log, StateStore state) {
         return start(name, initialCluster.get(name), log, state, Optional.empty(), TICK);
     }
@@ -217,7 +217,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Starts an initial member with {@code --force-new-cluster} on the given log and state. */
+    /** Starts an initial member with {@code --force-new-cluster} on the given log and state store. */
     Replica startForced(String name, RaftLog log, StateStore state) {
         forceNewCluster = true;
         try {
@@ -228,7 +228,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a member that was added at run time on the given log and state.
+     * Starts a member that was added at run time on the given log and state store.
      *
      * @param existingCluster empty for a restart
      */

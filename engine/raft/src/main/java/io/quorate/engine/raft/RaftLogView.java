@@ -74,11 +74,11 @@ final class RaftLogView {
      * Restores the commit and applied indexes after a restart.
      *
      * @param storedCommit the commit index in the stored hard state, or 0
-     * @param stateApplied the applied index of the state, or 0 to start from the compacted index
+     * @param stateApplied the applied index of the state machine, or 0 to start from the compacted index
      */
     void restart(long storedCommit, long stateApplied) {
-        // The commit index is not synced, so the state may be ahead of it. Applied entries are
-        // committed.
+        // The commit index is not synced, so the state machine may be ahead of it. Applied entries
+        // are committed.
         long index = Math.max(storedCommit, stateApplied);
         if (index > lastIndex() || (storedCommit != 0 && index < committed)) {
             throw new IllegalStateException(
@@ -252,7 +252,7 @@ final class RaftLogView {
     void acceptApplying(List<Entry> entries) {
         applying = entries.getLast().index();
         applyingBytes += Entry.encodedBytes(entries);
-        // If entries were left out, the next one would exceed the limit.
+        // If entries were omitted, the next one would exceed the limit.
         applyingPaused = applyingBytes >= maxApplyingBytes || applying < maxAppliable();
     }
 

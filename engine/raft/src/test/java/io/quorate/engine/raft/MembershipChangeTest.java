@@ -67,12 +67,12 @@ class MembershipChangeTest {
         group.stabilize();
         assertEquals(List.of(1L, 2L), group.get(1).status().conf().voters());
         long commitBefore = group.get(1).commit();
-        group.get(1).propose("needs both");
+        group.get(1).propose("joint-write");
         group.stabilize();
         assertEquals(commitBefore, group.get(1).commit());
         group.heal();
         stabilizeWithHeartbeats(group, 1);
-        assertEquals(List.of("needs both"), group.get(2).applied);
+        assertEquals(List.of("joint-write"), group.get(2).applied);
     }
 
     @Test

@@ -37,7 +37,7 @@ public final class EtcdCompatibility {
 
     private final StateMachine state;
 
-    /** Creates an instance for a state machine. The instance has no state of its own. */
+    /** Creates an instance for a state machine. The instance is stateless. */
     public EtcdCompatibility(StateMachine state) {
         this.state = state;
     }

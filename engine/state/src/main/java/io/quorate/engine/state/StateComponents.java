@@ -14,7 +14,7 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 
 /**
- * The in-memory components of a state, which are replaced together when a snapshot is installed.
+ * The in-memory components of a state machine, which are replaced together when a snapshot is installed.
  * Each component documents its own thread safety.
  */
 record StateComponents(

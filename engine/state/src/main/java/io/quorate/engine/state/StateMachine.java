@@ -432,12 +432,12 @@ public final class StateMachine implements AutoCloseable {
     /**
      * Like {@link #range(RangeQuery)}, but cancelable.
      *
-     * @param canceled whether the request was canceled; polled on the calling thread before each
+     * @param isCanceled whether the request was canceled; polled on the calling thread before each
      *     record
      * @throws EtcdException CANCELED if the request was canceled
      */
-    public RangeResult range(RangeQuery query, BooleanSupplier canceled) {
-        return read((index, records) -> new ReadTxn(index, records).range(query), canceled);
+    public RangeResult range(RangeQuery query, BooleanSupplier isCanceled) {
+        return read((index, records) -> new ReadTxn(index, records).range(query), isCanceled);
     }
 
     /**
@@ -531,20 +531,20 @@ public final class StateMachine implements AutoCloseable {
         return read(function, NEVER_CANCELED);
     }
 
-    private <T> T read(ReadFunction<T> function, BooleanSupplier canceled) {
+    private <T> T read(ReadFunction<T> function, BooleanSupplier isCanceled) {
         while (true) {
             try {
-                return seqLock.read(() -> readOnce(function, canceled));
+                return seqLock.read(() -> readOnce(function, isCanceled));
             } catch (RecordReader.CompactedDuringReadException e) {
                 // Retry on the new snapshot. This happens at most once per compaction.
             }
         }
     }
 
-    private <T> T readOnce(ReadFunction<T> function, BooleanSupplier canceled) {
+    private <T> T readOnce(ReadFunction<T> function, BooleanSupplier isCanceled) {
         // The reader checks the latest compact revision, not that of its own snapshot.
         try (RecordReader records =
-                new RecordReader(store, () -> snapshot.compactRevision(), canceled)) {
+                new RecordReader(store, () -> snapshot.compactRevision(), isCanceled)) {
             return function.apply(snapshot, records);
         }
     }

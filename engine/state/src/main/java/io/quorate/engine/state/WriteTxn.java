@@ -1,5 +1,7 @@
 package io.quorate.engine.state;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.index.IndexEntry;
@@ -201,8 +203,6 @@ final class WriteTxn {
         return new Result.TxnOpResult(new Result.Txn(0, plan.succeeded(), execute(plan, records)));
     }
 
-    // TxnPlan.checkPut has verified that the key exists if a flag needs it.
-    @SuppressWarnings("NullAway")
     private Result.Put put(Command.Put put, RecordReader records) {
         KeyValue previousKv = null;
         if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {
@@ -210,8 +210,9 @@ final class WriteTxn {
             IndexEntry previousEntry = readTxn.current(put.key());
             if (previousEntry != null) previousKv = readTxn.load(previousEntry);
         }
-        byte[] value = put.ignoreValue() ? previousKv.value() : put.value();
-        long lease = put.ignoreLease() ? previousKv.lease() : put.lease();
+        // TxnPlan.checkPut has verified that the key exists if a flag needs it.
+        byte[] value = put.ignoreValue() ? requireNonNull(previousKv).value() : put.value();
+        long lease = put.ignoreLease() ? requireNonNull(previousKv).lease() : put.lease();
         index.put(put.key(), newestEntry -> newVersion(put.key(), newestEntry, value, lease));
         return new Result.Put(newRevision(), put.prevKv() ? previousKv : null);
     }

@@ -33,12 +33,12 @@ public final class FakeStateStore implements StateStore {
 
     /** Returns the store as it would be after a power loss, with only the synced commits. */
     synchronized FakeStateStore crash() {
-        FakeStateStore recovered = new FakeStateStore();
-        recovered.liveData = new HashMap<>(durableData);
-        recovered.durableData = durableData;
-        recovered.applied = durableApplied;
-        recovered.durableApplied = durableApplied;
-        return recovered;
+        FakeStateStore recoveredStore = new FakeStateStore();
+        recoveredStore.liveData = new HashMap<>(durableData);
+        recoveredStore.durableData = durableData;
+        recoveredStore.applied = durableApplied;
+        recoveredStore.durableApplied = durableApplied;
+        return recoveredStore;
     }
 
     public synchronized void failCommits(boolean fail) {

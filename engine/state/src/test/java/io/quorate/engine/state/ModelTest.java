@@ -101,7 +101,7 @@ class ModelTest {
         }
         commit(Durability.SYNC);
         assertEquals(model.recordCount(), recordCount(), "records after compaction");
-        if (store instanceof FakeStateStore fake) assertEquals(0, fake.openViews());
+        if (store instanceof FakeStateStore fakeStore) assertEquals(0, fakeStore.openViews());
         state.close();
         store.close();
     }

@@ -111,8 +111,8 @@ final class RandomRequests {
         if (roll == 1) return -1;
         if (roll == 2) return model.compactRevision() - 1;
         if (roll == 3) return model.compactRevision();
-        long oldest = Math.max(1, model.compactRevision());
-        return oldest + random.nextLong(model.revision() - oldest + 1);
+        long oldestRevision = Math.max(1, model.compactRevision());
+        return oldestRevision + random.nextLong(model.revision() - oldestRevision + 1);
     }
 
     private long randomRevisionFilter(ReferenceModel model) {
@@ -174,7 +174,7 @@ final class RandomRequests {
 
     private Command.Compare randomCompare(ReferenceModel model) {
         Command.Target target = Command.Target.values()[random.nextInt(5)];
-        long number =
+        long numericValue =
                 target == Command.Target.VERSION || target == Command.Target.LEASE
                         ? random.nextInt(4)
                         : random.nextLong(model.revision() + 1);
@@ -185,7 +185,7 @@ final class RandomRequests {
                 random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0],
                 target,
                 Command.CompareResult.values()[random.nextInt(4)],
-                random.nextInt(3) == 0 ? 0 : number,
+                random.nextInt(3) == 0 ? 0 : numericValue,
                 value);
     }
 }

@@ -322,10 +322,10 @@ final class ReferenceModel {
     private static boolean evaluate(Command.Compare compare, StoredRecord entry) {
         int comparison =
                 switch (compare.target()) {
-                    case VERSION -> Long.compare(entry.version, compare.number());
-                    case CREATE -> Long.compare(entry.createRevision, compare.number());
-                    case MOD -> Long.compare(entry.mainRevision, compare.number());
-                    case LEASE -> Long.compare(entry.lease, compare.number());
+                    case VERSION -> Long.compare(entry.version, compare.numericValue());
+                    case CREATE -> Long.compare(entry.createRevision, compare.numericValue());
+                    case MOD -> Long.compare(entry.mainRevision, compare.numericValue());
+                    case LEASE -> Long.compare(entry.lease, compare.numericValue());
                     case VALUE -> Arrays.compareUnsigned(entry.value, compare.value());
                 };
         return switch (compare.result()) {

@@ -59,8 +59,8 @@ public final class Requests {
     }
 
     public static Command.Compare compare(
-            String key, Command.Target target, Command.CompareResult relation, long number) {
-        return new Command.Compare(bytes(key), EMPTY, target, relation, number, EMPTY);
+            String key, Command.Target target, Command.CompareResult relation, long numericValue) {
+        return new Command.Compare(bytes(key), EMPTY, target, relation, numericValue, EMPTY);
     }
 
     public static Command.Compare compareValue(

@@ -178,10 +178,10 @@ final class V2RecordCodec {
         crc.update(record);
         // Mix into 64 bits with the SplitMix64 finalizer. Otherwise, data exchanged between two
         // records might not change the sum.
-        long mixed = crc.getValue() + 0x9e3779b97f4a7c15L;
-        mixed = (mixed ^ mixed >>> 30) * 0xbf58476d1ce4e5b9L;
-        mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
-        return mixed ^ mixed >>> 31;
+        long hash = crc.getValue() + 0x9e3779b97f4a7c15L;
+        hash = (hash ^ hash >>> 30) * 0xbf58476d1ce4e5b9L;
+        hash = (hash ^ hash >>> 27) * 0x94d049bb133111ebL;
+        return hash ^ hash >>> 31;
     }
 
     private static byte[] utf8(String string) {

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** The success and failure counts of v2 store operations. Thread-safe. */
 public final class V2Statistics {
     private final Map<Operation, Outcomes> outcomes = new EnumMap<>(Operation.class);
-    private final LongAdder expired = new LongAdder();
+    private final LongAdder expiredCount = new LongAdder();
 
     /** The counted operations, in the order in which etcd reports them. */
     public enum Operation {
@@ -21,7 +21,7 @@ public final class V2Statistics {
         COMPARE_AND_DELETE
     }
 
-    private record Outcomes(LongAdder succeeded, LongAdder failed) {}
+    private record Outcomes(LongAdder successCount, LongAdder failureCount) {}
 
     V2Statistics() {
         for (Operation operation : Operation.values()) {
@@ -31,7 +31,7 @@ public final class V2Statistics {
 
     void recordOutcome(Operation operation, V2Result result) {
         Outcomes counters = outcomes(operation);
-        (result instanceof V2Result.Rejection ? counters.failed : counters.succeeded).increment();
+        (result instanceof V2Result.Rejection ? counters.failureCount : counters.successCount).increment();
     }
 
     private Outcomes outcomes(Operation operation) {
@@ -39,18 +39,18 @@ public final class V2Statistics {
     }
 
     void recordExpired(int nodes) {
-        expired.add(nodes);
+        expiredCount.add(nodes);
     }
 
-    public long succeeded(Operation operation) {
-        return outcomes(operation).succeeded.sum();
+    public long successCount(Operation operation) {
+        return outcomes(operation).successCount.sum();
     }
 
-    public long failed(Operation operation) {
-        return outcomes(operation).failed.sum();
+    public long failureCount(Operation operation) {
+        return outcomes(operation).failureCount.sum();
     }
 
-    public long expired() {
-        return expired.sum();
+    public long expiredCount() {
+        return expiredCount.sum();
     }
 }

@@ -211,7 +211,7 @@ class V2StoreTest {
                 List.of("900", "1000", "1100", "new"),
                 drain(streamingWatcher).stream().map(V2StoreTest::value).toList());
         V2Watcher futureIndexWatcher = watch("/1/a", false, false, 1103);
-        apply(set("/1/a", "too early"));
+        apply(set("/1/a", "before-start-index"));
         apply(set("/1/a", "now"));
         assertEquals("now", value(futureIndexWatcher.poll().orElseThrow()));
     }

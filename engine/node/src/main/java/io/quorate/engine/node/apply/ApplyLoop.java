@@ -147,12 +147,12 @@ public final class ApplyLoop implements EventLoop {
         mailbox.post(new Batch(entries, responses));
     }
 
-    /** Queues a snapshot that replaces the state after all work queued so far. Thread-safe. */
+    /** Queues a snapshot that replaces the state store after all work queued so far. Thread-safe. */
     public void install(ReceivedSnapshot snapshot) {
         mailbox.post(new InstallSnapshot(snapshot));
     }
 
-    /** Stops the loop after the work queued so far, and flushes the state to disk. */
+    /** Stops the loop after the work queued so far, and flushes the state store to disk. */
     public void stop() {
         mailbox.post(Signal.STOP);
     }
@@ -216,7 +216,7 @@ public final class ApplyLoop implements EventLoop {
         return !commitDeferred;
     }
 
-    /** Flushes the state. If the disk is full, the next start replays the entries from the log. */
+    /** Flushes the state store. If the disk is full, the next start replays the entries from the log. */
     private void flushOnStop() {
         try {
             IoThread.await(state.commit(Durability.SYNC));
@@ -320,7 +320,7 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * Replaces the state with a snapshot. The snapshot includes all entries applied earlier in this
+     * Replaces the state store with a snapshot. The snapshot includes all entries applied earlier in this
      * iteration, because Raft never accepts a stale snapshot.
      */
     private void installSnapshot(ReceivedSnapshot snapshot) {
@@ -366,8 +366,8 @@ public final class ApplyLoop implements EventLoop {
         Command command = effectiveCommand(entry, request, compatibility, proposal != null);
         if (proposal != null && command != request.command() && command instanceof Command.Txn) {
             // The transaction's reads became invalid after validation, and the other members apply
-            // it without them. Fail with TIMEOUT, the only error that tells the client that the
-            // outcome is unknown.
+            // it without them. Fail with TIMEOUT, the only error that indicates to the client that
+            // the outcome is unknown.
             completions.add(new Completion(proposal, null, EtcdError.TIMEOUT.exception()));
             proposal = null;
         }

@@ -41,7 +41,7 @@ public final class ApplyObserver {
     /**
      * Creates the observer.
      *
-     * @param clusterVersion the cluster version in the state, or empty if there is none
+     * @param clusterVersion the cluster version in the state machine, or empty if there is none
      * @param versionKnown completed once a cluster version is set
      * @param onVersionChangeNeeded called when the cluster version may have to change
      * @param slowThreshold applies that take longer are logged
@@ -104,7 +104,7 @@ public final class ApplyObserver {
         metrics.snapshots.recordFsync(nanos);
     }
 
-    /** Reloads the gauges after a snapshot has replaced the state. */
+    /** Reloads the gauges after a snapshot has replaced the state store. */
     void onSnapshotApplied(StateMachine state) {
         metrics.reloadStateGauges(identity.memberId(), state);
         state.clusterVersion()
@@ -201,7 +201,7 @@ public final class ApplyObserver {
         metrics.compactionPause.observe(nanos / 1_000_000);
     }
 
-    /** Logs that a command was applied although the state exceeds the quota. */
+    /** Logs that a command was applied although the state store exceeds the quota. */
     void onQuotaExceeded(long quotaBytes) {
         LOG.log(
                 WARNING,

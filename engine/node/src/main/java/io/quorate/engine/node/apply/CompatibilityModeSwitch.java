@@ -29,13 +29,13 @@ public final class CompatibilityModeSwitch {
 
     /**
      * Applies the committed entries in the old mode. Must run before the members are read from the
-     * state.
+     * state store.
      */
     public void applyCommittedEntriesInOldMode() {
         if (state.compatibilityMode().isEtcdCompatible() == targetSettings.isPresent()) return;
         LogPosition position = state.applied();
         long commitIndex = Math.min(log.hardState().commit(), log.lastIndex());
-        // Skip the replay if the log does not match the state; Bootstrap handles that case.
+        // Skip the replay if the log does not match the state store; Bootstrap handles that case.
         if (log.baseIndex() <= position.index()
                 && position.index() < commitIndex
                 && log.term(position.index()) == position.term()) {
@@ -44,7 +44,7 @@ public final class CompatibilityModeSwitch {
     }
 
     /**
-     * Persists the new mode. Must run after the log and the state have been checked against each
+     * Persists the new mode. Must run after the log and the state store have been checked against each
      * other.
      */
     public void enterNewMode() {

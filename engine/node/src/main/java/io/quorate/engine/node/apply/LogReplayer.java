@@ -26,11 +26,11 @@ public final class LogReplayer {
     private LogReplayer() {}
 
     /**
-     * Applies all remaining entries and flushes the state. The caller must ensure that they are
+     * Applies all remaining entries and flushes the state store. The caller must ensure that they are
      * committed.
      *
      * @param filter selects the commands to apply; the others only advance the applied index
-     * @throws StorageException.CorruptionException if there is a gap between the state and the log,
+     * @throws StorageException.CorruptionException if there is a gap between the state store and the log,
      *     or an entry is unknown to this release
      */
     public static void replay(RaftLog log, StateMachine state, Predicate<Command> filter) {
@@ -58,13 +58,13 @@ public final class LogReplayer {
         long nextIndex = state.applied().index() + 1;
         if (nextIndex > log.baseIndex()) return nextIndex;
         throw new StorageException.CorruptionException(
-                "the state is at index %d, but the log starts after index %d; use the log and state of the same member"
+                "the state store is at index %d, but the log starts after index %d; use the log and state store of the same member"
                         .formatted(nextIndex - 1, log.baseIndex()),
                 null);
     }
 
     /**
-     * Returns the members that result from applying the whole log, without modifying the state.
+     * Returns the members that result from applying the whole log, without modifying the state store.
      *
      * @throws StorageException.CorruptionException as for {@link #replay}
      */

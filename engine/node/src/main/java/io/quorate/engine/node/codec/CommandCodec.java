@@ -399,11 +399,11 @@ public final class CommandCodec {
                         .setTargetValue(compare.target().ordinal())
                         .setResultValue(compare.result().ordinal());
         switch (compare.target()) {
-            case VERSION -> request.setVersion(compare.number());
-            case CREATE -> request.setCreateRevision(compare.number());
-            case MOD -> request.setModRevision(compare.number());
+            case VERSION -> request.setVersion(compare.numericValue());
+            case CREATE -> request.setCreateRevision(compare.numericValue());
+            case MOD -> request.setModRevision(compare.numericValue());
             case VALUE -> request.setValue(wrap(compare.value()));
-            case LEASE -> request.setLease(compare.number());
+            case LEASE -> request.setLease(compare.numericValue());
         }
         return request.build();
     }
@@ -414,7 +414,7 @@ public final class CommandCodec {
         if (target == null || relation == null) {
             return emulateUnknownCompare(compare, target, relation);
         }
-        long number =
+        long numericValue =
                 switch (target) {
                     case VERSION -> compare.getVersion();
                     case CREATE -> compare.getCreateRevision();
@@ -427,7 +427,7 @@ public final class CommandCodec {
                 compare.getRangeEnd().toByteArray(),
                 target,
                 relation,
-                number,
+                numericValue,
                 compare.getValue().toByteArray());
     }
 

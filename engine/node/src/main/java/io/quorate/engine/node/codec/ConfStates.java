@@ -10,7 +10,7 @@ import io.quorate.spi.storage.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Derives Raft's {@link ConfState} from the members in the state. */
+/** Derives Raft's {@link ConfState} from the members in the state machine. */
 public final class ConfStates {
     private ConfStates() {}
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The quota, compaction and corruption check settings of a member.
  *
- * @param quotaBytes the state size at which commands that add data are rejected; 0 for {@link
+ * @param quotaBytes the state store size at which commands that add data are rejected; 0 for {@link
  *     #DEFAULT_QUOTA_BYTES}, negative for no limit
  * @param autoCompaction the automatic compaction policy
  * @param corruptCheck when to compare this member's hashes with its peers'
@@ -55,13 +55,13 @@ public record MaintenanceConfig(
         /**
          * Retains a number of revisions.
          *
-         * @param retained must be at least 1
+         * @param retainedRevisions must be at least 1
          */
-        record Revisions(long retained) implements AutoCompaction {
+        record Revisions(long retainedRevisions) implements AutoCompaction {
             public Revisions {
-                if (retained < 1) {
+                if (retainedRevisions < 1) {
                     throw new IllegalArgumentException(
-                            "retained revisions must be at least 1: " + retained);
+                            "retained revisions must be at least 1: " + retainedRevisions);
                 }
             }
         }

@@ -15,7 +15,7 @@ import java.util.Map;
  * @param initialCluster peer URLs by member name, used only with a new data directory; this member
  *     is identified by its URLs, or else by its name
  * @param clusterToken the initial cluster token, which distinguishes clusters with the same URLs
- * @param snapshotCount the number of applied entries between checkpoints of the state
+ * @param snapshotCount the number of applied entries between checkpoints of the state store
  * @param checkpointBytes the minimum total size of those entries; ignored after {@value
  *     #MAX_SNAPSHOT_COUNT_FACTOR} times {@code snapshotCount} entries
  * @param catchUpEntries the number of entries retained before a checkpoint, for slow followers

@@ -76,7 +76,7 @@ final class LeaseExpiryQueue {
     }
 
     /**
-     * Starts timers for all leases in the state. Each gets its granted or last checkpointed TTL,
+     * Starts timers for all leases in the state machine. Each gets its granted or last checkpointed TTL,
      * plus one election timeout for the time without a leader.
      */
     void loadLeases(long now, long electionTimeoutNanos) {
@@ -133,19 +133,19 @@ final class LeaseExpiryQueue {
 
     /** Removes and returns expired leases, earliest first. They can no longer be renewed. */
     synchronized List<LeaseTimer> pollExpired(long now, int limit) {
-        List<LeaseTimer> expired = new ArrayList<>();
-        while (expired.size() < limit && ScheduledTimer.isAnyDue(expiries, now)) {
+        List<LeaseTimer> expiredTimers = new ArrayList<>();
+        while (expiredTimers.size() < limit && ScheduledTimer.isAnyDue(expiries, now)) {
             LeaseTimer timer = expiries.remove().timer;
             if (timer.isRevoked()) {
                 continue;
             }
             if (timer.expireIfDue(now)) {
-                expired.add(timer);
+                expiredTimers.add(timer);
             } else {
                 expiries.add(new ScheduledTimer(timer, timer.deadline()));
             }
         }
-        return expired;
+        return expiredTimers;
     }
 
     /** Reschedules an expired lease whose revocation failed. */

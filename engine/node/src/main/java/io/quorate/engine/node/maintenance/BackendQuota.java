@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the size of the state. The quota is a local setting, so it never changes the effect of a
+ * Limits the size of the state store. The quota is a local setting, so it never changes the effect of a
  * command. It only rejects proposals and triggers the NOSPACE alarm, which then applies to all
  * members. Thread-safe.
  */
@@ -29,7 +29,7 @@ public final class BackendQuota {
     /**
      * Creates the quota and logs it.
      *
-     * @param stateSize supplies the size of the state on disk, in bytes
+     * @param stateSize supplies the size of the state store on disk, in bytes
      */
     public BackendQuota(MaintenanceConfig config, LongSupplier stateSize) {
         this.maxBytes = config.effectiveQuotaBytes();

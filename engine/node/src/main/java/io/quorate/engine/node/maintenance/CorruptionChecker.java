@@ -20,8 +20,8 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Detects corruption by comparing the hashes of the members' states. Hashes are comparable only
- * between members with the same compact revision. A check may read the whole state and blocks
+ * Detects corruption by comparing the hashes of the members' state stores. Hashes are comparable only
+ * between members with the same compact revision. A check may read the whole state store and blocks
  * meanwhile. Not thread-safe.
  */
 public final class CorruptionChecker {
@@ -59,7 +59,7 @@ public final class CorruptionChecker {
     /**
      * The operations that the checker needs from its member.
      *
-     * @param hash hashes the state at a revision, or at the current revision for 0
+     * @param hash hashes the state store at a revision, or at the current revision for 0
      * @param compactionHashes supplies the stored compaction hashes, oldest first
      * @param readBarrier blocks until a local read is linearizable
      */

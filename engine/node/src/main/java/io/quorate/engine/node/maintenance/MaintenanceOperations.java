@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Hashes and defragments the state, and records the durations. Each operation scans the whole state
+ * Hashes and defragments the state store, and records the durations. Each operation scans the whole store
  * on the calling thread.
  */
 public final class MaintenanceOperations {

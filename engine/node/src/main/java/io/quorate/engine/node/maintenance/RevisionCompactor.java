@@ -18,8 +18,8 @@ final class RevisionCompactor extends AutoCompactor {
                 host,
                 nanoTime,
                 "revision",
-                LogFields.of("revision-compaction-retention", setting.retained()));
-        retainedRevisions = setting.retained();
+                LogFields.of("revision-compaction-retention", setting.retainedRevisions()));
+        retainedRevisions = setting.retainedRevisions();
     }
 
     @Override

@@ -26,14 +26,14 @@ import java.util.stream.LongStream;
 
 /**
  * The initial state of a member: either a new cluster from the configuration, or the log and state
- * of a previous run. Rejects a log and a state that do not match.
+ * of a previous run. Rejects a log and a state store that do not match.
  *
  * @param identity the cluster and member IDs
  * @param bootstrapPeers the initial members of a new cluster, with the context of each ConfChange;
  *     empty otherwise
- * @param conf the configuration at the applied index of the state
+ * @param conf the configuration at the applied index of the state store
  * @param initialPeers the members to connect to first. On a restart these are the members in the
- *     state, which may be none; replaying the log adds the others
+ *     state store, which may be none; replaying the log adds the others
  */
 public record Bootstrap(
         LogIdentity identity,
@@ -47,7 +47,7 @@ public record Bootstrap(
      *
      * @param state the state machine as it was opened
      * @throws IllegalArgumentException if the configuration is invalid or does not match the data
-     * @throws StorageException if the log or the state is unusable
+     * @throws StorageException if the log or the state store is unusable
      */
     public static Bootstrap of(
             NodeConfig config, ClusterSettings cluster, RaftLog log, StateMachine state) {
@@ -173,26 +173,26 @@ public record Bootstrap(
         LogIdentity identity = log.identity();
         if (identity == null) {
             throw corruptionError(
-                    "the state is at index %d, but the Raft log is empty; restore the log directory"
-                            + " that belongs to this state, or restore from a snapshot",
+                    "the state store is at index %d, but the Raft log is empty; restore the log"
+                            + " directory of this member, or restore from a snapshot",
                     applied.index());
         }
-        // Checked before the log is reset, so that another member's state cannot destroy entries. A
-        // removed member may start once more, to report its removal.
+        // Checked before the log is reset, so that another member's state store cannot destroy
+        // entries. A removed member may start once more, to report its removal.
         if (!members.isEmpty()
                 && !isCurrentOrRemovedMember(state, identity.memberId())
                 && !mayPrecedeOwnAddition(log, state, identity.memberId())) {
             throw corruptionError(
-                    "the log belongs to %s, which is not a member in the state at index %d; use the"
-                            + " log and state of the same member, or remove this member and add it"
-                            + " again",
+                    "the log belongs to %s, which is not a member in the state store at index %d;"
+                            + " use the log and state store of the same member, or remove this"
+                            + " member and add it again",
                     describe(identity), applied.index());
         }
         if (applied.index() > log.lastIndex() || isSupersededBySnapshot(log, applied)) {
             // A crash occurred between installing a snapshot and resetting the log.
             LOG.log(
                     WARNING,
-                    "the state is ahead of the log; resetting the log to the state's index",
+                    "the state store is ahead of the log; resetting the log to the applied index",
                     LogFields.of("state-index", applied.index(), "log-index", log.lastIndex()));
             log.reset(applied.index(), applied.term());
         }
@@ -211,16 +211,16 @@ public record Bootstrap(
     }
 
     /**
-     * Returns whether a state that does not list this member can nevertheless belong to it.
+     * Returns whether a state store that does not list this member can nevertheless belong to it.
      *
-     * <p>A member that joins applies the cluster's log from the beginning, and its state can be
+     * <p>A member that joins applies the cluster's log from the beginning, and its state store can be
      * flushed at any index before the entry that adds the member. That entry may not even be in its
-     * log yet. The state is therefore rejected only if the log proves that it belongs to another
+     * log yet. The state store is therefore rejected only if the log proves that it belongs to another
      * member.
      */
     private static boolean mayPrecedeOwnAddition(RaftLog log, StateMachine state, long memberId) {
         LogPosition applied = state.applied();
-        // Only a snapshot puts the state ahead of the log, and a snapshot lists its receiver.
+        // Only a snapshot puts the state store ahead of the log, and a snapshot lists its receiver.
         if (applied.index() > log.lastIndex() || isSupersededBySnapshot(log, applied)) {
             return false;
         }
@@ -240,20 +240,20 @@ public record Bootstrap(
     }
 
     /** Returns the IDs of the members that the entries in {@code [first, last]} add. */
-    private static LongStream addedMemberIds(RaftLog log, long first, long last) {
-        return MembershipChangeCodec.readChanges(log, first, last).stream()
+    private static LongStream addedMemberIds(RaftLog log, long firstIndex, long lastIndex) {
+        return MembershipChangeCodec.readChanges(log, firstIndex, lastIndex).stream()
                 .filter(Command.MemberAdd.class::isInstance)
                 .mapToLong(change -> ((Command.MemberAdd) change).member().id());
     }
 
-    /** Tests whether the state lists a member, as current or as removed. */
+    /** Tests whether the state store lists a member, as current or as removed. */
     private static boolean isCurrentOrRemovedMember(StateMachine state, long memberId) {
         return state.isRemovedMember(memberId)
                 || state.members().stream().anyMatch(member -> member.id() == memberId);
     }
 
     /**
-     * Returns whether the log has a different, uncommitted entry at the state's index. The state
+     * Returns whether the log has a different, uncommitted entry at the applied index. The state store
      * then comes from a snapshot, and the log reset was interrupted.
      */
     private static boolean isSupersededBySnapshot(RaftLog log, LogPosition applied) {
@@ -262,20 +262,20 @@ public record Bootstrap(
                 && log.term(applied.index()) != applied.term();
     }
 
-    /** Verifies that the log contains the state's index, with the same term. */
+    /** Verifies that the log contains the applied index, with the same term. */
     private static void checkLogContinuesState(RaftLog log, LogPosition applied) {
         if (applied.index() < log.baseIndex()) {
             throw corruptionError(
-                    "the state is at index %d, but the log starts after index %d, so entries"
-                            + " are missing; restore log and state from the same backup, or remove"
-                            + " this member from the cluster and add it again",
+                    "the state store is at index %d, but the log starts after index %d, so entries"
+                            + " are missing; restore the log and state store from the same backup,"
+                            + " or remove this member from the cluster and add it again",
                     applied.index(), log.baseIndex());
         }
         long term = log.term(applied.index());
         if (term != applied.term()) {
             throw corruptionError(
-                    "the state is at index %d with term %d, but the log has term %d at that index;"
-                            + " use the log and state of the same member",
+                    "the state store is at index %d with term %d, but the log has term %d at that"
+                            + " index; use the log and state store of the same member",
                     applied.index(), applied.term(), term);
         }
     }

@@ -34,7 +34,7 @@ public final class ClusterVersionMonitor {
 
     private final StateMachine state;
     private final BooleanSupplier isLeader;
-    private final BooleanSupplier stopped;
+    private final BooleanSupplier isStopping;
     private final Function<Command, CompletableFuture<Result>> proposer;
     private final Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion;
     private final AtomicBoolean queryInFlight = new AtomicBoolean();
@@ -49,12 +49,12 @@ public final class ClusterVersionMonitor {
     public ClusterVersionMonitor(
             StateMachine state,
             BooleanSupplier isLeader,
-            BooleanSupplier stopped,
+            BooleanSupplier isStopping,
             Function<Command, CompletableFuture<Result>> proposer,
             Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion) {
         this.state = state;
         this.isLeader = isLeader;
-        this.stopped = stopped;
+        this.isStopping = isStopping;
         this.proposer = proposer;
         this.lowestPeerVersion = lowestPeerVersion;
     }
@@ -111,7 +111,7 @@ public final class ClusterVersionMonitor {
                                 INFO,
                                 "cluster version is updated",
                                 LogFields.of("cluster-version", to));
-                    } else if (!stopped.getAsBoolean()) {
+                    } else if (!isStopping.getAsBoolean()) {
                         retry.schedule();
                     }
                 });

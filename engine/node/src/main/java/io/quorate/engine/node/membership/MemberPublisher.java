@@ -28,28 +28,28 @@ public final class MemberPublisher {
     private final NodeConfig config;
     private final Duration timeout;
     private final Function<Command, CompletableFuture<Result>> proposer;
-    private final BooleanSupplier stopped;
+    private final BooleanSupplier isStopping;
     private final TickRetry retry = new TickRetry(this::publish);
-    private final CompletableFuture<Void> published = new CompletableFuture<>();
+    private final CompletableFuture<Void> publishFuture = new CompletableFuture<>();
     private final CompletableFuture<Void> versionKnown = new CompletableFuture<>();
 
     /**
      * Creates a publisher.
      *
      * @param timeout the proposal timeout, used only in a log message
-     * @param stopped whether the member is stopping
+     * @param isStopping whether the member is stopping
      */
     public MemberPublisher(
             LogIdentity identity,
             NodeConfig config,
             Duration timeout,
             Function<Command, CompletableFuture<Result>> proposer,
-            BooleanSupplier stopped) {
+            BooleanSupplier isStopping) {
         this.identity = identity;
         this.config = config;
         this.timeout = timeout;
         this.proposer = proposer;
-        this.stopped = stopped;
+        this.isStopping = isStopping;
     }
 
     /** Returns the future to complete when the cluster version is known. */
@@ -62,7 +62,7 @@ public final class MemberPublisher {
      * known. Fails with STOPPED if the member stops first.
      */
     public CompletableFuture<Void> ready() {
-        return CompletableFuture.allOf(published, versionKnown)
+        return CompletableFuture.allOf(publishFuture, versionKnown)
                 .exceptionallyCompose(
                         thrown -> CompletableFuture.failedFuture(EtcdError.STOPPED.exception()));
     }
@@ -78,8 +78,8 @@ public final class MemberPublisher {
                 .whenComplete((result, thrown) -> {
                     if (thrown == null) {
                         logPublished();
-                        published.complete(null);
-                    } else if (stopped.getAsBoolean()) {
+                        publishFuture.complete(null);
+                    } else if (isStopping.getAsBoolean()) {
                         stop();
                     } else {
                         LOG.log(
@@ -121,7 +121,7 @@ public final class MemberPublisher {
 
     /** Fails the pending futures with STOPPED. */
     public void stop() {
-        published.completeExceptionally(EtcdError.STOPPED.exception());
+        publishFuture.completeExceptionally(EtcdError.STOPPED.exception());
         versionKnown.completeExceptionally(EtcdError.STOPPED.exception());
     }
 }

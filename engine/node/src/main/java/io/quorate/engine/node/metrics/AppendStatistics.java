@@ -16,19 +16,19 @@ public final class AppendStatistics {
     private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final LongSupplier nanoTime;
-    private final RateWindow sent;
-    private final RateWindow received;
+    private final RateWindow sentWindow;
+    private final RateWindow receivedWindow;
     private final Map<Long, LatencyTracker> followers = new ConcurrentHashMap<>();
 
     public AppendStatistics(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
-        this.sent = new RateWindow(nanoTime);
-        this.received = new RateWindow(nanoTime);
+        this.sentWindow = new RateWindow(nanoTime);
+        this.receivedWindow = new RateWindow(nanoTime);
     }
 
     public void sent(Message message, int bytes) {
         if (message.type() == MessageType.APP) {
-            sent.add(bytes);
+            sentWindow.add(bytes);
             if (message.isCommitNotice()) return;
             long lastIndex = message.index() + message.entries().size();
             trackerFor(message.to()).sent(lastIndex, nanoTime.getAsLong());
@@ -37,7 +37,7 @@ public final class AppendStatistics {
 
     public void received(Message message, int bytes) {
         switch (message.type()) {
-            case APP -> received.add(bytes);
+            case APP -> receivedWindow.add(bytes);
             case APP_RESP -> {
                 if (!message.reject()) {
                     trackerFor(message.from())
@@ -58,12 +58,12 @@ public final class AppendStatistics {
 
     /** Returns the rate of append messages sent as leader. */
     public Rate sent() {
-        return sent.rate();
+        return sentWindow.rate();
     }
 
     /** Returns the rate of append messages received as follower. */
     public Rate received() {
-        return received.rate();
+        return receivedWindow.rate();
     }
 
     /** Returns the latency and counts of append messages to one member. */

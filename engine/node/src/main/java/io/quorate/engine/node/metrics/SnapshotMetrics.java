@@ -40,7 +40,7 @@ public final class SnapshotMetrics {
         saveDuration.observeNanos(nanos);
     }
 
-    /** Records the time that it took to replace the state durably. */
+    /** Records the time that it took to replace the state store durably. */
     public void recordFsync(long nanos) {
         fsyncDuration.observeNanos(nanos);
     }

@@ -155,13 +155,13 @@ public final class ProposalValidator {
     private static void checkNestingDepth(Command.Txn txn, int depth) {
         if (depth > CommandCodec.MAX_TXN_DEPTH) throw EtcdError.TOO_MANY_OPS.exception();
         for (Command.Op op : txn.success()) {
-            if (op instanceof Command.TxnOp(Command.Txn nested)) {
-                checkNestingDepth(nested, depth + 1);
+            if (op instanceof Command.TxnOp(Command.Txn nestedTxn)) {
+                checkNestingDepth(nestedTxn, depth + 1);
             }
         }
         for (Command.Op op : txn.failure()) {
-            if (op instanceof Command.TxnOp(Command.Txn nested)) {
-                checkNestingDepth(nested, depth + 1);
+            if (op instanceof Command.TxnOp(Command.Txn nestedTxn)) {
+                checkNestingDepth(nestedTxn, depth + 1);
             }
         }
     }

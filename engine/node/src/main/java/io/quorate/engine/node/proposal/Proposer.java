@@ -60,7 +60,7 @@ public final class Proposer {
     private final Consumer<RaftEvent> raftEventSink;
     private final NodeMetrics metrics;
     private final LongSupplier nanoTime;
-    private final BooleanSupplier stopped;
+    private final BooleanSupplier isStopping;
     private final AtomicBoolean quotaAlarmInFlight = new AtomicBoolean();
     private final Set<String> loggedIncompatibilities = ConcurrentHashMap.newKeySet();
 
@@ -70,7 +70,7 @@ public final class Proposer {
      * @param applyBacklog supplies the number of committed but unapplied entries
      * @param pendingProposals tracks the proposals in flight
      * @param raftEventSink receives the admitted proposals
-     * @param stopped whether the member is stopping
+     * @param isStopping whether the member is stopping
      */
     public Proposer(
             long memberId,
@@ -84,7 +84,7 @@ public final class Proposer {
             Consumer<RaftEvent> raftEventSink,
             NodeMetrics metrics,
             LongSupplier nanoTime,
-            BooleanSupplier stopped) {
+            BooleanSupplier isStopping) {
         this.memberId = memberId;
         this.state = state;
         this.quota = quota;
@@ -97,7 +97,7 @@ public final class Proposer {
         this.raftEventSink = raftEventSink;
         this.metrics = metrics;
         this.nanoTime = nanoTime;
-        this.stopped = stopped;
+        this.isStopping = isStopping;
     }
 
     /** Proposes a command without credentials. */
@@ -130,7 +130,7 @@ public final class Proposer {
 
     private CompletableFuture<Result> propose(
             Command command, Caller caller, long term, boolean idempotent) {
-        if (stopped.getAsBoolean()) {
+        if (isStopping.getAsBoolean()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
         try {

@@ -42,7 +42,7 @@ public interface PeerSender {
      * Sends a snapshot. A {@link RaftEvent.SnapshotSent} is posted on success and on failure.
      *
      * @param message a SNAP message
-     * @param view the state to send; the sender closes it
+     * @param view the view of the state store to send; the sender closes it
      */
     void sendSnapshot(Message message, ReadView view);
 }

@@ -24,7 +24,7 @@ public sealed interface RaftEvent {
     record SnapshotReceived(ReceivedSnapshot snapshot) implements RaftEvent {}
 
     /**
-     * A received snapshot has replaced the state.
+     * A received snapshot has replaced the state store.
      *
      * @param position the position of the snapshot
      */
@@ -55,7 +55,7 @@ public sealed interface RaftEvent {
     record EntriesApplied(LogPosition position, List<ConfChange> changes, List<Message> responses)
             implements RaftEvent {}
 
-    /** The state is durable up to this position, so the log may be compacted up to it. */
+    /** The state store is durable up to this position, so the log may be compacted up to it. */
     record Checkpointed(LogPosition position) implements RaftEvent {}
 
     /** Events without a payload. */

@@ -18,24 +18,24 @@ public final class RaftInbox {
     private final Mailbox<RaftEvent> mailbox;
     private final LongSupplier nanoTime;
     private final long timeoutNanos;
-    private final BooleanSupplier stopped;
+    private final BooleanSupplier isStopping;
 
     /**
      * Creates an inbox.
      *
      * @param mailbox the mailbox of the Raft loop
      * @param timeoutNanos the timeout of a read barrier
-     * @param stopped whether the member is stopping
+     * @param isStopping whether the member is stopping
      */
     public RaftInbox(
             Mailbox<RaftEvent> mailbox,
             LongSupplier nanoTime,
             long timeoutNanos,
-            BooleanSupplier stopped) {
+            BooleanSupplier isStopping) {
         this.mailbox = mailbox;
         this.nanoTime = nanoTime;
         this.timeoutNanos = timeoutNanos;
-        this.stopped = stopped;
+        this.isStopping = isStopping;
     }
 
     /** Returns a future that completes when a local read is linearizable. */
@@ -54,7 +54,7 @@ public final class RaftInbox {
         mailbox.post(
                 new RaftEvent.Read(
                         new ReadIndexQueue.Waiter(barrier, deadline, applyTimeoutNanos)));
-        if (stopped.getAsBoolean()) {
+        if (isStopping.getAsBoolean()) {
             barrier.completeExceptionally(EtcdError.STOPPED.exception());
         }
         return barrier;
@@ -64,7 +64,7 @@ public final class RaftInbox {
     public CompletableFuture<RaftStatus> status() {
         CompletableFuture<RaftStatus> future = new CompletableFuture<>();
         mailbox.post(new RaftEvent.GetStatus(future));
-        if (stopped.getAsBoolean()) {
+        if (isStopping.getAsBoolean()) {
             future.completeExceptionally(EtcdError.STOPPED.exception());
         }
         return future;
@@ -73,7 +73,7 @@ public final class RaftInbox {
     /** Starts a leadership transfer. */
     void postLeaderTransfer(PendingLeaderTransfer transfer) {
         mailbox.post(new RaftEvent.TransferLeader(transfer));
-        if (stopped.getAsBoolean()) {
+        if (isStopping.getAsBoolean()) {
             transfer.abort();
         }
     }
@@ -81,7 +81,7 @@ public final class RaftInbox {
     /** Posts a message from a peer or a notification from the transport. */
     public void postFromPeer(RaftEvent event) {
         mailbox.post(event);
-        if (stopped.getAsBoolean()
+        if (isStopping.getAsBoolean()
                 && event instanceof RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot)) {
             snapshot.future().completeExceptionally(EtcdError.STOPPED.exception());
         }

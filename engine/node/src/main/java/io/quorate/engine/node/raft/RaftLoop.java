@@ -101,7 +101,7 @@ public final class RaftLoop implements EventLoop {
      * @param mailbox the source of events
      * @param raft a new node from which no Ready has been taken
      * @param conf the initial configuration
-     * @param applied the position of the state
+     * @param applied the position of the state store
      * @param diskMonitor notified when the log runs out of space
      * @param compactor compacts the log after checkpoints
      */
@@ -299,8 +299,8 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
             case RaftEvent.EntriesApplied appliedEvent -> onEntriesApplied(appliedEvent);
             // Do not compact while a snapshot is being sent, because its receiver needs the
-            // following entries, or while one is being installed, because the state is then ahead
-            // of the log.
+            // following entries, or while one is being installed, because the state store is then
+            // ahead of the log.
             case RaftEvent.Checkpointed(LogPosition position) -> {
                 if (snapshotsInFlight == 0 && !snapshotApplier.ownsLog()) {
                     compactor.compact(storage, position, writes.isDiskFull());
@@ -678,7 +678,7 @@ public final class RaftLoop implements EventLoop {
     /** Compacts the log after a checkpoint. */
     public record LogCompactor(long catchUpEntries, long maxLogBytes) {
         /**
-         * Discards the entries up to the durable state, except for the catch-up entries for slow
+         * Discards the entries up to the last checkpoint, except for the catch-up entries for slow
          * followers. None are retained if the log exceeds its size limit or the disk is full.
          */
         private void compact(

@@ -82,13 +82,13 @@ public final class ReadIndexQueue {
      *
      * @param now the monotonic time in nanoseconds
      */
-    void confirm(ReadState state, long applied, long now) {
+    void confirm(ReadState state, long appliedIndex, long now) {
         if (inFlightReads.isEmpty() || !belongsToCurrentRound(state.context())) {
             return;
         }
         Round round = new Round(state.index(), now, inFlightReads);
         inFlightReads = List.of();
-        if (round.index <= applied) {
+        if (round.index <= appliedIndex) {
             round.complete();
         } else {
             metrics.slowReadIndexes.increment();

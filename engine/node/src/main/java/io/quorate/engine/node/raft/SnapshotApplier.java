@@ -19,9 +19,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Replaces the state and the log of this member with a received snapshot. It persists the term and
- * vote, replaces the state, and then resets the log. A crash between the last two steps leaves the
- * state ahead of the log, which the next start repairs.
+ * Replaces the state store and the log of this member with a received snapshot. It persists the term and
+ * vote, replaces the state store, and then resets the log. A crash between the last two steps leaves the state store ahead of the log, which the next start repairs.
  *
  * <pre>
  * state      activity                       next state  trigger
@@ -133,7 +132,7 @@ final class SnapshotApplier {
         deferredMessages.add(message);
     }
 
-    /** Starts replacing the state once all queued log writes are durable. */
+    /** Starts replacing the state store once all queued log writes are durable. */
     void onWritesCompleted() {
         if (state == State.WRITING && writes.isEmpty()) {
             state = State.REPLACING;
@@ -141,7 +140,7 @@ final class SnapshotApplier {
         }
     }
 
-    /** Resets the log after the state has been replaced. Returns false if the disk is full. */
+    /** Resets the log after the state store has been replaced. Returns false if the disk is full. */
     boolean resetLog(LogPosition position) {
         try {
             storage.reset(position.index(), position.term());

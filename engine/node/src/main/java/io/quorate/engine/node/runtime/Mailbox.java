@@ -42,11 +42,11 @@ public final class Mailbox<T> {
         if (link == null) {
             return false;
         }
-        Deque<T> reversed = new ArrayDeque<>();
+        Deque<T> oldestFirst = new ArrayDeque<>();
         for (; link != null; link = link.next) {
-            reversed.push(link.message);
+            oldestFirst.push(link.message);
         }
-        target.addAll(reversed);
+        target.addAll(oldestFirst);
         return true;
     }
 

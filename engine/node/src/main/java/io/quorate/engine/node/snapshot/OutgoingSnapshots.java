@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 
 /**
  * Holds the read views behind the snapshots that Raft has requested but not yet sent. A snapshot is
- * the state as of its last commit. The log always continues from there, because it is compacted
- * only up to the durable state. Confined to the Raft thread.
+ * the state store as of its last commit. The log always continues from there, because it is compacted
+ * only up to the last checkpoint. Confined to the Raft thread.
  */
 public final class OutgoingSnapshots {
 
@@ -28,7 +28,7 @@ public final class OutgoingSnapshots {
     /**
      * Creates an empty set of snapshots.
      *
-     * @param viewSupplier opens a read view of the state
+     * @param viewSupplier opens a read view of the state store
      */
     public OutgoingSnapshots(Supplier<ReadView> viewSupplier, SnapshotFormat format) {
         this.format = format;

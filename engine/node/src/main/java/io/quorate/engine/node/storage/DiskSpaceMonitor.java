@@ -45,7 +45,7 @@ public final class DiskSpaceMonitor {
     /** The component whose write failed. */
     public enum Component {
         LOG("Raft log"),
-        STATE("state"),
+        STATE("state store"),
         /**
          * A received snapshot. A failure to store it does not block client writes, which may need
          * much less space.
@@ -64,7 +64,7 @@ public final class DiskSpaceMonitor {
      *
      * @param activeAlarms supplies the active alarms of the cluster
      * @param proposeAlarm proposes an alarm
-     * @param retryCommit retries the commit of the state
+     * @param retryCommit retries the commit of the state store
      */
     public DiskSpaceMonitor(
             long memberId,

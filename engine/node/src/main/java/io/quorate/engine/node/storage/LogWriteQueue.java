@@ -116,7 +116,7 @@ public final class LogWriteQueue {
             return true;
         }
         boolean exclusive = inFlightWrites.peek().truncates || truncatesLog(write);
-        return !exclusive && !inFlightWrites.getLast().durable.isCompletedExceptionally();
+        return !exclusive && !inFlightWrites.getLast().durableFuture.isCompletedExceptionally();
     }
 
     private boolean truncatesLog(Write write) {
@@ -124,19 +124,19 @@ public final class LogWriteQueue {
     }
 
     private void submit(Write write) {
-        boolean first = inFlightWrites.isEmpty();
+        boolean isOnlyWrite = inFlightWrites.isEmpty();
         inFlightWrites.add(write);
         write.truncates = truncatesLog(write);
         try {
-            write.durable = storage.append(write.entries, first ? write.commit : 0);
+            write.durableFuture = storage.append(write.entries, isOnlyWrite ? write.commit : 0);
         } catch (StorageException.NoSpaceException | IllegalArgumentException e) {
             // The log may have rolled back an earlier write whose failure has not been observed
             // yet, so that this write leaves a gap. The cause is examined when this write reaches
             // the head of the queue.
-            write.durable = CompletableFuture.failedFuture(e);
+            write.durableFuture = CompletableFuture.failedFuture(e);
         }
-        if (!write.durable.isDone()) {
-            write.durable.whenComplete((done, thrown) -> onCompletion.run());
+        if (!write.durableFuture.isDone()) {
+            write.durableFuture.whenComplete((done, thrown) -> onCompletion.run());
         }
     }
 
@@ -145,16 +145,16 @@ public final class LogWriteQueue {
      */
     public @Nullable List<Message> pollCompleted() {
         Write oldestWrite = inFlightWrites.peek();
-        if (oldestWrite == null || !oldestWrite.durable.isDone()) {
+        if (oldestWrite == null || !oldestWrite.durableFuture.isDone()) {
             return null;
         }
-        if (oldestWrite.durable.isCompletedExceptionally()
-                && oldestWrite.durable.exceptionNow()
+        if (oldestWrite.durableFuture.isCompletedExceptionally()
+                && oldestWrite.durableFuture.exceptionNow()
                         instanceof StorageException.NoSpaceException noSpace) {
             onNoSpace(noSpace);
             return null;
         }
-        oldestWrite.durable.join();
+        oldestWrite.durableFuture.join();
         inFlightWrites.remove();
         writesWithEntries -= oldestWrite.entries.isEmpty() ? 0 : 1;
         submitWaiting();
@@ -214,7 +214,7 @@ public final class LogWriteQueue {
         private boolean truncates;
 
         @SuppressWarnings("NullAway.Init") // Set by submit, before the write is in flight.
-        private CompletableFuture<Void> durable;
+        private CompletableFuture<Void> durableFuture;
 
         private Write(List<Entry> entries, List<Message> responses, long commit) {
             this.entries = entries;

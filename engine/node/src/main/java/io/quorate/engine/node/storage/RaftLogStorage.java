@@ -46,16 +46,15 @@ public final class RaftLogStorage implements LogStorage {
     private final OutgoingSnapshots snapshots;
     private final EntryCache cache = new EntryCache();
     // The hard state last written, or null if it is unknown after a rollback.
-    private io.quorate.spi.storage.@Nullable HardState written;
-    private HardState latest;
-    private long applied;
+    private io.quorate.spi.storage.@Nullable HardState writtenHardState;
+    private HardState latestHardState;
+    private long appliedIndex;
 
     /**
      * Creates the adapter.
      *
      * @param bytesWritten counts the bytes passed to the log, excluding the backend's own overhead
-     * @param appliedIndex the applied index of the state, which is committed even if the log does
-     *     not say so
+     * @param appliedIndex the applied index of the state store, which is committed even if the stored commit index is lower
      * @param conf the configuration at that index
      * @param snapshots creates the snapshots that Raft requests
      */
@@ -69,10 +68,10 @@ public final class RaftLogStorage implements LogStorage {
         this.bytesWritten = bytesWritten;
         this.snapshots = snapshots;
         this.conf = conf;
-        this.applied = appliedIndex;
-        this.written = log.hardState();
-        long commit = inferCommit(log, Math.max(written.commit(), appliedIndex));
-        this.latest = new HardState(written.term(), written.vote(), commit);
+        this.appliedIndex = appliedIndex;
+        this.writtenHardState = log.hardState();
+        long commit = inferCommit(log, Math.max(writtenHardState.commit(), appliedIndex));
+        this.latestHardState = new HardState(writtenHardState.term(), writtenHardState.vote(), commit);
     }
 
     /**
@@ -100,12 +99,12 @@ public final class RaftLogStorage implements LogStorage {
 
     /** Sets the hard state to write with the next batch. */
     void setHardState(HardState hardState) {
-        latest = hardState;
+        latestHardState = hardState;
     }
 
     /** Returns the latest commit index. */
     long commit() {
-        return latest.commit();
+        return latestHardState.commit();
     }
 
     /**
@@ -126,9 +125,9 @@ public final class RaftLogStorage implements LogStorage {
     }
 
     private boolean termOrVoteChanged() {
-        return written == null
-                || latest.term() != written.term()
-                || latest.vote() != written.vote();
+        return writtenHardState == null
+                || latestHardState.term() != writtenHardState.term()
+                || latestHardState.vote() != writtenHardState.vote();
     }
 
     /**
@@ -136,16 +135,16 @@ public final class RaftLogStorage implements LogStorage {
      * true.
      */
     private long writtenCommit() {
-        return requireNonNull(written).commit();
+        return requireNonNull(writtenHardState).commit();
     }
 
     private long applied() {
-        return Math.min(latest.commit(), applied);
+        return Math.min(latestHardState.commit(), appliedIndex);
     }
 
     /** Records that batches were rolled back, so the next one rewrites the hard state. */
     void onRollback() {
-        written = null;
+        writtenHardState = null;
     }
 
     /**
@@ -175,20 +174,20 @@ public final class RaftLogStorage implements LogStorage {
         }
         io.quorate.spi.storage.HardState hardState =
                 termOrVoteChanged() || commit > writtenCommit()
-                        ? new io.quorate.spi.storage.HardState(latest.term(), latest.vote(), commit)
+                        ? new io.quorate.spi.storage.HardState(latestHardState.term(), latestHardState.vote(), commit)
                         : null;
-        CompletableFuture<Void> durable = log.append(batch, hardState);
+        CompletableFuture<Void> durableFuture = log.append(batch, hardState);
         bytesWritten.accept(hardState == null ? bytes : bytes + HARD_STATE_BYTES);
-        written = hardState == null ? written : hardState;
+        writtenHardState = hardState == null ? writtenHardState : hardState;
         if (!entries.isEmpty()) {
             cache.append(entries);
         }
-        return durable;
+        return durableFuture;
     }
 
     /** Records the applied index and evicts the entries up to it from the cache. */
     public void applied(long index) {
-        applied = index;
+        appliedIndex = index;
         cache.evictThrough(index);
     }
 
@@ -203,7 +202,7 @@ public final class RaftLogStorage implements LogStorage {
 
     @Override
     public InitialState initialState() {
-        return new InitialState(latest, conf);
+        return new InitialState(latestHardState, conf);
     }
 
     @Override
@@ -262,8 +261,8 @@ public final class RaftLogStorage implements LogStorage {
     public void reset(long index, long term) {
         log.reset(index, term);
         cache.reset(index + 1);
-        applied = index;
-        written = log.hardState();
-        latest = new HardState(written.term(), written.vote(), written.commit());
+        appliedIndex = index;
+        writtenHardState = log.hardState();
+        latestHardState = new HardState(writtenHardState.term(), writtenHardState.vote(), writtenHardState.commit());
     }
 }

@@ -90,9 +90,9 @@ class CommandCodecTest {
 
     @Test
     void rejectsMalformedData() {
-        byte[] garbage = {(byte) 0xff, (byte) 0xff, (byte) 0xff};
-        assertThrows(InvalidProtocolBufferException.class, () -> CommandCodec.requestId(garbage));
-        assertThrows(InvalidProtocolBufferException.class, () -> CommandCodec.decode(garbage));
+        byte[] malformedData = {(byte) 0xff, (byte) 0xff, (byte) 0xff};
+        assertThrows(InvalidProtocolBufferException.class, () -> CommandCodec.requestId(malformedData));
+        assertThrows(InvalidProtocolBufferException.class, () -> CommandCodec.decode(malformedData));
     }
 
     @Test

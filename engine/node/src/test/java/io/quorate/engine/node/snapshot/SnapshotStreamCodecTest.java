@@ -111,7 +111,7 @@ final class SnapshotStreamCodecTest {
         }
     }
 
-    /** Returns the stream of a state with two records in each keyspace. */
+    /** Returns the stream of a state store with two records in each keyspace. */
     private static byte[] sampleStream() throws IOException {
         try (StateStore store = newStore()) {
             WriteBatch batch = new WriteBatch();

@@ -19,12 +19,12 @@ public record MajorityConfig(IdSet ids) {
     }
 
     /** Returns the highest index that a majority has acknowledged. */
-    long committedIndex(AckedIndexes acked) {
+    long committedIndex(AckedIndexes ackedIndexes) {
         int n = ids.size();
         if (n == 0) return INFINITE;
-        if (n == 1) return acked.index(ids.get(0));
+        if (n == 1) return ackedIndexes.index(ids.get(0));
         var indexes = new long[n];
-        for (int i = 0; i < n; i++) indexes[i] = acked.index(ids.get(i));
+        for (int i = 0; i < n; i++) indexes[i] = ackedIndexes.index(ids.get(i));
         Arrays.sort(indexes);
         // A majority of the voters has acknowledged at least the index at this position.
         return indexes[n - (n / 2 + 1)];
@@ -33,16 +33,16 @@ public record MajorityConfig(IdSet ids) {
     VoteResult voteResult(Map<Long, Boolean> votes) {
         // An empty half of a joint configuration must not affect the result.
         if (ids.isEmpty()) return VoteResult.WON;
-        int granted = 0;
-        int missing = 0;
+        int grantedCount = 0;
+        int missingCount = 0;
         for (int i = 0; i < ids.size(); i++) {
             Boolean vote = votes.get(ids.get(i));
-            if (vote == null) missing++;
-            else if (vote) granted++;
+            if (vote == null) missingCount++;
+            else if (vote) grantedCount++;
         }
         int majority = ids.size() / 2 + 1;
-        if (granted >= majority) return VoteResult.WON;
-        return granted + missing >= majority ? VoteResult.PENDING : VoteResult.LOST;
+        if (grantedCount >= majority) return VoteResult.WON;
+        return grantedCount + missingCount >= majority ? VoteResult.PENDING : VoteResult.LOST;
     }
 
     @Override

@@ -134,7 +134,7 @@ public sealed interface Command
     /**
      * A transaction's condition on one key or on all keys of a range.
      *
-     * @param number the operand for the targets VERSION, CREATE, MOD and LEASE
+     * @param numericValue the operand for the targets VERSION, CREATE, MOD and LEASE
      * @param value the operand for the target VALUE
      */
     record Compare(
@@ -142,7 +142,7 @@ public sealed interface Command
             byte[] rangeEnd,
             Target target,
             CompareResult result,
-            long number,
+            long numericValue,
             byte[] value) {}
 
     /** The field that a compare tests. The ordinals are the protobuf enum numbers. */

@@ -49,10 +49,10 @@ public final class Membership {
                         .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
-    private Membership(Membership original) {
-        members = original.members;
-        removedIds = original.removedIds;
-        clusterVersion = original.clusterVersion;
+    private Membership(Membership source) {
+        members = source.members;
+        removedIds = source.removedIds;
+        clusterVersion = source.clusterVersion;
     }
 
     /**

@@ -89,9 +89,9 @@ public final class ReadTxn {
      *
      * @throws EtcdException if the revision is compacted or in the future
      */
-    public long readRevision(long requested) {
-        if (requested > snapshot.revision()) throw EtcdError.FUTURE_REVISION.exception();
-        long revision = requested <= 0 ? snapshot.revision() : requested;
+    public long readRevision(long requestedRevision) {
+        if (requestedRevision > snapshot.revision()) throw EtcdError.FUTURE_REVISION.exception();
+        long revision = requestedRevision <= 0 ? snapshot.revision() : requestedRevision;
         if (revision < snapshot.compactRevision()) throw EtcdError.COMPACTED.exception();
         return revision;
     }
@@ -139,10 +139,10 @@ public final class ReadTxn {
     private boolean evaluate(Command.Compare compare, IndexEntry entry) {
         int comparison =
                 switch (compare.target()) {
-                    case VERSION -> Long.compare(entry.version(), compare.number());
-                    case CREATE -> Long.compare(entry.createRevision(), compare.number());
-                    case MOD -> Long.compare(entry.mainRevision, compare.number());
-                    case LEASE -> Long.compare(entry.lease(), compare.number());
+                    case VERSION -> Long.compare(entry.version(), compare.numericValue());
+                    case CREATE -> Long.compare(entry.createRevision(), compare.numericValue());
+                    case MOD -> Long.compare(entry.mainRevision, compare.numericValue());
+                    case LEASE -> Long.compare(entry.lease(), compare.numericValue());
                     case VALUE -> parseRecord(entry).compareValue(compare.value());
                 };
         return evaluate(compare.result(), comparison);
@@ -154,7 +154,7 @@ public final class ReadTxn {
             // on a missing key fails.
             case VALUE -> false;
             case VERSION, CREATE, MOD, LEASE ->
-                    evaluate(compare.result(), Long.compare(0, compare.number()));
+                    evaluate(compare.result(), Long.compare(0, compare.numericValue()));
         };
     }
 

@@ -27,19 +27,19 @@ import java.util.function.LongSupplier;
 public final class RecordReader implements AutoCloseable {
     private final StateStore store;
     private final LongSupplier compactRevision;
-    private final BooleanSupplier canceled;
+    private final BooleanSupplier isCanceled;
     private @Nullable ReadView view;
 
     /**
      * Creates a reader.
      *
      * @param compactRevision supplies the latest compact revision, not that of the read's snapshot
-     * @param canceled whether the request was canceled; polled before each record
+     * @param isCanceled whether the request was canceled; polled before each record
      */
-    public RecordReader(StateStore store, LongSupplier compactRevision, BooleanSupplier canceled) {
+    public RecordReader(StateStore store, LongSupplier compactRevision, BooleanSupplier isCanceled) {
         this.store = store;
         this.compactRevision = compactRevision;
-        this.canceled = canceled;
+        this.isCanceled = isCanceled;
     }
 
     /**
@@ -50,7 +50,7 @@ public final class RecordReader implements AutoCloseable {
      * @throws EtcdException CANCELED if the request was canceled
      */
     byte[] read(IndexEntry entry, long revision) {
-        if (canceled.getAsBoolean()) throw EtcdError.CANCELED.exception();
+        if (isCanceled.getAsBoolean()) throw EtcdError.CANCELED.exception();
         byte[] record = entry.record();
         if (record != null) return record;
         byte[] key = RevisionKey.of(entry);

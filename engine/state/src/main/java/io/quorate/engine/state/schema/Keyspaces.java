@@ -5,7 +5,7 @@ import io.quorate.spi.storage.Keyspace;
 import java.util.List;
 
 /**
- * The keyspaces of the state. Their names and IDs are those of etcd's buckets, and are part of the
+ * The keyspaces of the state store. Their names and IDs are those of etcd's buckets, and are part of the
  * on-disk format.
  */
 public final class Keyspaces {

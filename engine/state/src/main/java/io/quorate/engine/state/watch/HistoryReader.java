@@ -87,27 +87,27 @@ final class HistoryReader {
     /**
      * The result of one read.
      *
-     * @param buildMessages in revision order for each watcher
+     * @param messages in revision order for each watcher
      * @param endRevision the revision up to which the watchers have now received all events
-     * @param compacted the watchers that need compacted revisions
+     * @param compactedWatchers the watchers that need compacted revisions
      */
     record Batch(
-            List<WatchMessage.Events> buildMessages,
+            List<WatchMessage.Events> messages,
             long endRevision,
-            List<Watcher> compacted,
+            List<Watcher> compactedWatchers,
             long compactRevision) {}
 
     /** Reads one batch for the given unsynced watchers. May be called only once per instance. */
-    Batch read(List<Watcher> unsynced) {
+    Batch read(List<Watcher> unsyncedWatchers) {
         EventHistory.Node oldest = history.oldest();
         IndexSnapshot snapshot = snapshotSupplier.get();
-        try (ReadView view = needsStore(unsynced, oldest) ? store.view() : null) {
+        try (ReadView view = needsStore(unsyncedWatchers, oldest) ? store.view() : null) {
             long compactRevision = snapshotSupplier.get().compactRevision();
-            List<Watcher> compacted = new ArrayList<>();
+            List<Watcher> compactedWatchers = new ArrayList<>();
             long fromRevision = Long.MAX_VALUE;
-            for (Watcher watcher : unsynced) {
+            for (Watcher watcher : unsyncedWatchers) {
                 if (watcher.nextRevision < compactRevision) {
-                    compacted.add(watcher);
+                    compactedWatchers.add(watcher);
                 } else {
                     watcherIndex.add(watcher);
                     fromRevision = Math.min(fromRevision, watcher.nextRevision);
@@ -118,12 +118,12 @@ final class HistoryReader {
                 read(view, oldest, fromRevision, snapshot.revision());
             }
             return new Batch(
-                    buildMessages(snapshot.revision()), endRevision, compacted, compactRevision);
+                    buildMessages(snapshot.revision()), endRevision, compactedWatchers, compactRevision);
         }
     }
 
-    private static boolean needsStore(List<Watcher> unsynced, EventHistory.Node oldest) {
-        for (Watcher watcher : unsynced) if (watcher.nextRevision <= oldest.revision) return true;
+    private static boolean needsStore(List<Watcher> unsyncedWatchers, EventHistory.Node oldest) {
+        for (Watcher watcher : unsyncedWatchers) if (watcher.nextRevision <= oldest.revision) return true;
         return false;
     }
 

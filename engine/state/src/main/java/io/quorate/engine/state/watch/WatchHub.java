@@ -1,5 +1,7 @@
 package io.quorate.engine.state.watch;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
@@ -250,10 +252,9 @@ public final class WatchHub implements AutoCloseable {
         wake(streamsToWake);
     }
 
-    @SuppressWarnings("NullAway") // lastDispatched is set while there are watchers
     private void markUnsynced(Watcher watcher) {
         if (watcher.state != Watcher.State.SYNCED) return;
-        watcher.nextRevision = Math.max(watcher.nextRevision, lastDispatched.revision + 1);
+        watcher.nextRevision = Math.max(watcher.nextRevision, requireNonNull(lastDispatched).revision + 1);
         syncedWatchers.remove(watcher);
         addUnsynced(watcher);
     }
@@ -426,12 +427,12 @@ public final class WatchHub implements AutoCloseable {
      *
      * @param oldest must have been obtained before {@code revision}
      */
-    @SuppressWarnings("NullAway") // the list is retained, and continues past the revision
     private EventHistory.Node findNode(EventHistory.Node oldest, long revision) {
         EventHistory.Node newest = history.newest();
         if (newest.revision <= revision) return newest;
         EventHistory.Node node = oldest;
-        while (node.next.revision <= revision) node = node.next;
+        // The list is retained, and continues past the revision.
+        while (requireNonNull(node.next).revision <= revision) node = requireNonNull(node.next);
         return node;
     }
 
@@ -587,10 +588,10 @@ public final class WatchHub implements AutoCloseable {
         // The read overlapped a snapshot install. The consumer is woken again when the install
         // completes.
         if (!seqLock.validate(sequence)) return;
-        output.addAll(batch.buildMessages());
+        output.addAll(batch.messages());
         lock.lock();
         try {
-            for (Watcher watcher : batch.compacted()) endCompacted(watcher, batch, output);
+            for (Watcher watcher : batch.compactedWatchers()) endCompacted(watcher, batch, output);
             for (Watcher watcher : unsyncedWatchers) advanceWatcher(watcher, batch);
             if (stream.unsyncedWatchers.isEmpty()) stream.onAllSynced();
         } finally {
@@ -610,11 +611,10 @@ public final class WatchHub implements AutoCloseable {
      * Advances a watcher past a batch, and marks it as synced if it has caught up with the
      * dispatcher.
      */
-    @SuppressWarnings("NullAway") // lastDispatched is set while there are watchers
     private void advanceWatcher(Watcher watcher, HistoryReader.Batch batch) {
         if (watcher.state != Watcher.State.UNSYNCED) return;
         watcher.nextRevision = Math.max(watcher.nextRevision, batch.endRevision() + 1);
-        if (batch.endRevision() < lastDispatched.revision) return;
+        if (batch.endRevision() < requireNonNull(lastDispatched).revision) return;
         watcher.stream.unsyncedWatchers.remove(watcher);
         unsyncedWatcherCount = unsyncedWatcherCount - 1;
         addSynced(watcher);

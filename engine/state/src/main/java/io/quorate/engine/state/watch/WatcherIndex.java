@@ -1,5 +1,7 @@
 package io.quorate.engine.state.watch;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.state.index.KeyRange;
 
 import org.jspecify.annotations.Nullable;
@@ -56,18 +58,17 @@ final class WatcherIndex {
     }
 
     /** Removes a watcher, which must be present. */
-    @SuppressWarnings("NullAway") // the watcher is present, so its bucket exists
     void remove(Watcher watcher) {
         size--;
         if (watcher.range.single()) {
-            Bucket bucket = bucketsByKey.get(lookupKey.set(watcher.range.from()));
+            Bucket bucket = requireNonNull(bucketsByKey.get(lookupKey.set(watcher.range.from())));
             bucket.remove(watcher);
             if (bucket.size == 0) bucketsByKey.remove(lookupKey);
             return;
         }
-        Node node = findNode(watcher.range);
+        Node node = requireNonNull(findNode(watcher.range));
         node.bucket.remove(watcher);
-        if (node.bucket.size == 0) root = delete(root, watcher.range);
+        if (node.bucket.size == 0) root = delete(requireNonNull(root), watcher.range);
     }
 
     /**
@@ -114,12 +115,12 @@ final class WatcherIndex {
         return subtree.updateMaxEnd();
     }
 
-    @SuppressWarnings("NullAway") // the range is present, so the search never reaches null
+    /** Deletes a range, which must be present in the subtree. */
     private static @Nullable Node delete(Node subtree, KeyRange range) {
         int comparison = compare(range, subtree.range);
         if (comparison == 0) return merge(subtree.left, subtree.right);
-        if (comparison < 0) subtree.left = delete(subtree.left, range);
-        else subtree.right = delete(subtree.right, range);
+        if (comparison < 0) subtree.left = delete(requireNonNull(subtree.left), range);
+        else subtree.right = delete(requireNonNull(subtree.right), range);
         return subtree.updateMaxEnd();
     }
 

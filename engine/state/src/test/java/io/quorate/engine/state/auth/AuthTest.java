@@ -313,7 +313,7 @@ class AuthTest {
     @Test
     @Tag("SE-107")
     void allowsAnyCallerWhileAuthIsDisabled() {
-        applyAs(new Caller("unheard of", 77), put("a"));
+        applyAs(new Caller("unknown-user", 77), put("a"));
         applyAs(Caller.ANONYMOUS, put("a"));
     }
 

@@ -120,7 +120,7 @@ class KvOperationsTest {
         var delete = new Command.DeleteRange(bytes("b"), bytes("d"), true);
         Result.DeleteRange result = (Result.DeleteRange) fixture.apply(delete);
         assertEquals(6, result.revision());
-        assertEquals(2, result.deleted());
+        assertEquals(2, result.deletedCount());
         assertEquals("b", text(result.previous().get(0).value()));
         assertEquals("c", text(result.previous().get(1).value()));
         assertEquals("a=a d=d", fixture.content(0));

@@ -226,9 +226,9 @@ public final class WatchValidator {
     }
 
     private void checkNoneMissing(Request request, long from, long to, List<String> violations) {
-        List<ExpectedEvent> missing = expectedEvents(request, from, to);
-        if (!missing.isEmpty()) {
-            violations.add("missing event " + missing.getFirst() + " up to revision " + to);
+        List<ExpectedEvent> missingEvents = expectedEvents(request, from, to);
+        if (!missingEvents.isEmpty()) {
+            violations.add("missing event " + missingEvents.getFirst() + " up to revision " + to);
         }
     }
 

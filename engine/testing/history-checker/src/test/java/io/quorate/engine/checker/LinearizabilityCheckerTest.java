@@ -182,22 +182,22 @@ class LinearizabilityCheckerTest {
     }
 
     private static boolean hasValidOrder(
-            List<Operation<Input, Output>> remaining, Optional<String> state) {
-        if (remaining.stream().noneMatch(Operation::hasKnownOutcome)) {
+            List<Operation<Input, Output>> remainingOperations, Optional<String> state) {
+        if (remainingOperations.stream().noneMatch(Operation::hasKnownOutcome)) {
             return true;
         }
-        for (Operation<Input, Output> next : remaining) {
+        for (Operation<Input, Output> next : remainingOperations) {
             boolean violatesRealTimeOrder =
-                    remaining.stream()
+                    remainingOperations.stream()
                             .anyMatch(o -> o.hasKnownOutcome() && o.returnTime() < next.callTime());
             Optional<String> nextState =
                     violatesRealTimeOrder
                             ? null
                             : new RegisterModel().step(state, next.input(), next.output());
             if (nextState != null) {
-                List<Operation<Input, Output>> rest = new ArrayList<>(remaining);
-                rest.remove(next);
-                if (hasValidOrder(rest, nextState)) {
+                List<Operation<Input, Output>> otherOperations = new ArrayList<>(remainingOperations);
+                otherOperations.remove(next);
+                if (hasValidOrder(otherOperations, nextState)) {
                     return true;
                 }
             }

@@ -43,7 +43,7 @@ public final class Simulate {
             SimulatedCluster cluster = new SimulatedCluster(scenario, seed);
             try {
                 SimulationResult result = cluster.run(events);
-                totalEvents += result.events();
+                totalEvents += result.eventCount();
                 if (lastSeed - firstSeed < 100 || (seed - firstSeed) % 100 == 99) {
                     System.out.println(result);
                 }

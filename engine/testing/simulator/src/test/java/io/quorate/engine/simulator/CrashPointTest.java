@@ -46,7 +46,7 @@ class CrashPointTest {
             seeds++;
             try {
                 Simulation.run(Scenario.MEMBERSHIP, seed, EVENTS)
-                        .crashes()
+                        .crashCounts()
                         .forEach((point, count) -> crashes.merge(point, count, Integer::sum));
             } catch (AssertionError e) {
                 throw new AssertionError(

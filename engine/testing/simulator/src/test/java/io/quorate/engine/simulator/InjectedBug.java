@@ -10,10 +10,10 @@ import java.util.List;
 enum InjectedBug {
     ACK_BEFORE_FSYNC(
             "node/src/main/java/io/quorate/engine/node/storage/LogWriteQueue.java",
-            "write.durable = storage.append(write.entries, first ? write.commit : 0);",
-            "write.durable = storage.append(write.entries, first ? write.commit : 0);\n"
+            "write.durableFuture = storage.append(write.entries, isOnlyWrite ? write.commit : 0);",
+            "write.durableFuture = storage.append(write.entries, isOnlyWrite ? write.commit : 0);\n"
                     + "            if (!write.entries.isEmpty())"
-                    + " write.durable = CompletableFuture.completedFuture(null);"),
+                    + " write.durableFuture = CompletableFuture.completedFuture(null);"),
     VOTE_REQUEST_BEFORE_FSYNC(
             "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
             "} else if (message.type() == MessageType.VOTE) {",
@@ -21,11 +21,11 @@ enum InjectedBug {
                     + "                peers.send(message);"),
     VOTE_NOT_PERSISTED(
             "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
-            "latest.term(), latest.vote(), commit)",
-            "latest.term(), 0, commit)"),
+            "latestHardState.term(), latestHardState.vote(), commit)",
+            "latestHardState.term(), 0, commit)"),
     TERM_NOT_REWRITTEN_AFTER_ROLLBACK(
             "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",
-            "        written = null;\n",
+            "        writtenHardState = null;\n",
             ""),
     READ_WITHOUT_QUORUM(
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
@@ -36,10 +36,10 @@ enum InjectedBug {
             """
                     if (context.length != Long.BYTES) return;
                     // A response cannot acknowledge reads that were never requested.
-                    long number = Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
+                    long readNumber = Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
             """,
             """
-                    long number = confirmedCount + pendingReads.size();
+                    long readNumber = confirmedCount + pendingReads.size();
             """),
     READ_BEFORE_OWN_TERM_COMMITTED(
             "raft/src/main/java/io/quorate/engine/raft/Leader.java",
@@ -47,7 +47,7 @@ enum InjectedBug {
             "return true;"),
     READ_BEFORE_APPLY(
             "node/src/main/java/io/quorate/engine/node/raft/ReadIndexQueue.java",
-            "if (round.index <= applied) {",
+            "if (round.index <= appliedIndex) {",
             "if (true) {"),
     /**
      * Visible only with one entry per message; larger messages also carry an entry of the new term.

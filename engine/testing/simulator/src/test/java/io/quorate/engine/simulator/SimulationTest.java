@@ -44,17 +44,17 @@ class SimulationTest {
     @Tag("T31")
     void invariantsHoldForEverySeed() {
         long events = 0;
-        long completed = 0;
-        long rejected = 0;
+        long completedCount = 0;
+        long rejectedCount = 0;
         long authChanges = 0;
         long start = System.nanoTime();
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             try {
                 SimulationResult result = Simulation.run(seed, EVENTS);
-                events += result.events();
-                completed += result.completed();
-                rejected += result.rejected();
-                authChanges += result.authChanges();
+                events += result.eventCount();
+                completedCount += result.completedOperationCount();
+                rejectedCount += result.rejectedOperationCount();
+                authChanges += result.authChangeCount();
             } catch (AssertionError e) {
                 throw new AssertionError(
                         "seed %d, %d events: %s".formatted(seed, EVENTS, e.getMessage()), e);
@@ -67,15 +67,15 @@ class SimulationTest {
                 FIRST_SEED,
                 FIRST_SEED + SEEDS - 1,
                 events,
-                completed,
-                rejected,
+                completedCount,
+                rejectedCount,
                 authChanges,
                 events / minutes);
         assertTrue(events >= SEEDS * EVENTS);
-        assertTrue(completed > 0, "no client operation completed");
+        assertTrue(completedCount > 0, "no client operation completed");
         // A single run may have no users, or no rejected operation.
         assertTrue(
-                SEEDS < 10 || rejected > 0 && authChanges > 0, "the auth workload had no effect");
+                SEEDS < 10 || rejectedCount > 0 && authChanges > 0, "the auth workload had no effect");
     }
 
     @Test

@@ -26,8 +26,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Crashes members at {@link CrashPoint}s. After each event it derives from every member's log,
- * state and disk which steps the member has just completed, so the engine needs no hooks. A point
+ * Crashes members at {@link CrashPoint}s. After each event it derives from every member's log, state store and disk which steps the member has just completed, so the engine needs no hooks. A point
  * is counted when the crashed member has started again.
  */
 public final class CrashInjector {
@@ -96,7 +95,7 @@ public final class CrashInjector {
     void onStart(NodeIncarnation incarnation) {
         progressByMachine.put(incarnation.machine(), new MemberProgress());
         CrashPoint point = crashPointByMachine.remove(incarnation.machine());
-        // The crash may have lost the flushed state that this point targets, in which case the
+        // The crash may have lost the state store flush that this point targets, in which case the
         // point is not counted.
         if (point != null
                 && (point.step() != Step.EARLIER_STATE_FLUSHED

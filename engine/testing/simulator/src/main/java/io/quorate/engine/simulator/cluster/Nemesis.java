@@ -340,7 +340,7 @@ public final class Nemesis {
     private void promoteLearner(Machine leader) {
         Node node = leader.incarnation().node();
         List<Member> learners = node.state().members().stream().filter(Member::learner).toList();
-        // A follower would ask the leader over HTTP, which is not simulated.
+        // A follower would forward the request to the leader over HTTP, which is not simulated.
         if (!learners.isEmpty() && node.leader() == node.memberId()) {
             long learnerId = learners.get(random.nextInt(learners.size())).id();
             node.reconfigure(new Command.MemberPromote(learnerId));

@@ -240,8 +240,8 @@ final class NodeIncarnation implements NodeListener, Workers {
      * order, but connections resume at different times.
      */
     long resumeTimeFor(long source) {
-        long mixed = (source ^ pausedUntil) * 0x9e3779b97f4a7c15L;
-        return pausedUntil + (source == 0 ? 0 : (mixed >>> 40) % cluster.settings().backlogNanos());
+        long hash = (source ^ pausedUntil) * 0x9e3779b97f4a7c15L;
+        return pausedUntil + (source == 0 ? 0 : (hash >>> 40) % cluster.settings().backlogNanos());
     }
 
     /** Slows the member's loops for the given time, as under CPU contention. */

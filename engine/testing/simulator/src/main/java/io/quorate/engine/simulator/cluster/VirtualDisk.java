@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
- * The disk of one machine, holding its log and its state. One fsync of the log runs at a time and
+ * The disk of one machine, holding its log and its state store. One fsync of the log runs at a time and
  * covers the writes made before it began. A crash keeps a random prefix of the unsynced log writes
- * and, independently, of the unflushed state commits.
+ * and, independently, of the unflushed state store commits.
  */
 final class VirtualDisk {
     private static final long MICRO = 1_000;
@@ -31,8 +31,8 @@ final class VirtualDisk {
     private final int commitsPerFlush;
     private LogImage durableLog = new LogImage();
     private final SimulatedLog.PendingWrites pendingWrites = new SimulatedLog.PendingWrites();
-    // The durable state, followed by the unflushed states in commit order. The last is the current
-    // one.
+    // The durable version of the state store, followed by the unflushed versions in commit order.
+    // The last is the current one.
     private final Deque<SimulatedStore.StateVersion> states = new ArrayDeque<>();
     private @Nullable NodeIncarnation incarnation;
     private int writesBeingSynced;
@@ -225,7 +225,7 @@ final class VirtualDisk {
 
     void commit(SimulatedStore.StateVersion next) {
         states.add(next);
-        // Backends sometimes flush on their own.
+        // Backends sometimes flush in the background.
         if (states.size() > MAX_LAZY_COMMITS || random.nextInt(commitsPerFlush) == 0) {
             for (int flushedCount = 1 + random.nextInt(states.size() - 1);
                     flushedCount > 0;

@@ -45,7 +45,7 @@ public record CrashPoint(Operation operation, Role role, Step step) {
         PUBLISHED,
         /** The leader's term is durable, but no entry or snapshot is. */
         TERM_STORED,
-        /** The state that survives the crash predates the entry that adds the member. */
+        /** The state store that survives the crash predates the entry that adds the member. */
         EARLIER_STATE_FLUSHED,
         /** The entry is in the log but not durable. */
         APPENDED,
@@ -53,15 +53,15 @@ public record CrashPoint(Operation operation, Role role, Step step) {
         DURABLE,
         /** The member knows that the entry is committed. */
         COMMITTED,
-        /** The entry is applied, but the state is not flushed. */
+        /** The entry is applied, but the state store is not flushed. */
         APPLIED,
-        /** The state is flushed with the entry applied. */
+        /** The state store is flushed with the entry applied. */
         FLUSHED,
         /** The snapshot is being sent. */
         SENDING,
         /** The snapshot has been received, but Raft has not accepted it yet. */
         RECEIVED,
-        /** The state is the snapshot's, but the log is still the old one. */
+        /** The snapshot has replaced the state store, but the log is still the old one. */
         STATE_REPLACED,
         /** The log starts at the snapshot. */
         LOG_RESET

@@ -133,10 +133,10 @@ public final class StatsResource {
         JsonWriter json = JsonWriter.goCompatible().beginObject();
         for (Operation operation : Operation.values()) {
             json.name(OPERATION_NAMES.get(operation) + "Success")
-                    .value(statistics.succeeded(operation));
-            json.name(OPERATION_NAMES.get(operation) + "Fail").value(statistics.failed(operation));
+                    .value(statistics.successCount(operation));
+            json.name(OPERATION_NAMES.get(operation) + "Fail").value(statistics.failureCount(operation));
         }
-        json.name("expireCount").value(statistics.expired());
+        json.name("expireCount").value(statistics.expiredCount());
         json.name("watchers").value(localMember.store().watcherCount());
         return jsonResponse(json.endObject());
     }
