@@ -42,9 +42,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One member of a cluster: Raft over a log, and the state machine to which committed entries are applied. Most of the
- * work is done by the {@link RaftLoop} and the {@link ApplyLoop}. The module's README describes the
- * write path, the read path and failure handling.
+ * One member of a cluster: Raft over a log, and the state machine to which committed entries are
+ * applied. Most of the work is done by the {@link RaftLoop} and the {@link ApplyLoop}. The module's
+ * README describes the write path, the read path and failure handling.
  *
  * <p>Thread-safe. Any method may run one iteration of the Raft loop on the calling thread. Futures
  * are completed by the event loops, so dependent stages must be short or run elsewhere (use {@code
@@ -79,7 +79,8 @@ public final class Node implements AutoCloseable {
      * loops are running, which is before the first election. The node takes ownership of the log
      * and the store: {@link #close} closes them, and so does a failed start.
      *
-     * @throws StorageException if the log or the state store is unusable; the message gives the next step
+     * @throws StorageException if the log or the state store is unusable; the message gives the
+     *     next step
      * @throws IllegalArgumentException if the configuration is invalid or does not match the data
      */
     public static Node start(

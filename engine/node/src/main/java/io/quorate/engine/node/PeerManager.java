@@ -57,7 +57,8 @@ import java.util.function.LongSupplier;
  * transport and the Raft loop.
  *
  * <p>An unknown member is accepted and dialed at the URLs that it announces. It may have been added
- * by entries that this member has not received yet, and may be needed to receive them. Removed members are rejected with a reason.
+ * by entries that this member has not received yet, and may be needed to receive them. Removed
+ * members are rejected with a reason.
  */
 final class PeerManager implements PeerSender, AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -168,9 +169,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * Periodically adds the URLs that a disconnected peer has announced to the URLs that are
      * dialed.
      *
-     * <p>The state store lags behind the cluster after a restart or during a join, so it may record a URL
-     * that the peer no longer uses. Without the announced URLs, this member could never respond to
-     * that peer, and would never receive the entry that updates the URL.
+     * <p>The state store lags behind the cluster after a restart or during a join, so it may record
+     * a URL that the peer no longer uses. Without the announced URLs, this member could never
+     * respond to that peer, and would never receive the entry that updates the URL.
      */
     synchronized void tick() {
         if (++ticks % STALE_URL_CHECK_TICKS != 0) return;

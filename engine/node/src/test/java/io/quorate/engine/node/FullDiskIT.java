@@ -231,7 +231,8 @@ class FullDiskIT {
             List<Alarm> alarms = List.of(noSpaceAlarm(laggingReplica.node));
             Node healthyMember = leader.node;
             until(() -> healthyMember.state().alarms().equals(alarms));
-            assertEquals("old", laggingReplica.getLocally("k"), "the old state store must be intact");
+            assertEquals(
+                    "old", laggingReplica.getLocally("k"), "the old state store must be intact");
 
             state.release();
             until(() -> "new".equals(laggingReplica.getLocally("k")));

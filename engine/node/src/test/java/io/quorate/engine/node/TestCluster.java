@@ -217,7 +217,9 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Starts an initial member with {@code --force-new-cluster} on the given log and state store. */
+    /**
+     * Starts an initial member with {@code --force-new-cluster} on the given log and state store.
+     */
     Replica startForced(String name, RaftLog log, StateStore state) {
         forceNewCluster = true;
         try {

@@ -74,7 +74,8 @@ final class RaftLogView {
      * Restores the commit and applied indexes after a restart.
      *
      * @param storedCommit the commit index in the stored hard state, or 0
-     * @param stateApplied the applied index of the state machine, or 0 to start from the compacted index
+     * @param stateApplied the applied index of the state machine, or 0 to start from the compacted
+     *     index
      */
     void restart(long storedCommit, long stateApplied) {
         // The commit index is not synced, so the state machine may be ahead of it. Applied entries

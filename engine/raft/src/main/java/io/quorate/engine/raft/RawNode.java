@@ -42,9 +42,9 @@ import java.util.Map;
  * the same {@code Ready}. Otherwise a candidate that wins, crashes and loses its term could be
  * elected again in that term with a different log.
  *
- * <p>A snapshot in a STORAGE_APPEND replaces both the log and the state machine, and is done when both are
- * replaced. It may overtake an earlier STORAGE_APPLY; the apply thread then skips the entries up to
- * the snapshot index, but still responds.
+ * <p>A snapshot in a STORAGE_APPEND replaces both the log and the state machine, and is done when
+ * both are replaced. It may overtake an earlier STORAGE_APPLY; the apply thread then skips the
+ * entries up to the snapshot index, but still responds.
  */
 public final class RawNode {
     /** The target of STORAGE_APPEND messages: the local log writer. */

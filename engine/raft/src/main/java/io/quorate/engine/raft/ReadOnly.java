@@ -56,7 +56,8 @@ final class ReadOnly {
     void acknowledge(long member, byte[] context) {
         if (context.length != Long.BYTES) return;
         // A response cannot acknowledge reads that were never requested.
-        long readNumber = Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
+        long readNumber =
+                Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
         acknowledgedByMember.merge(member, readNumber, Math::max);
     }
 

@@ -14,8 +14,8 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 
 /**
- * The in-memory components of a state machine, which are replaced together when a snapshot is installed.
- * Each component documents its own thread safety.
+ * The in-memory components of a state machine, which are replaced together when a snapshot is
+ * installed. Each component documents its own thread safety.
  */
 record StateComponents(
         WriteTxn writer,

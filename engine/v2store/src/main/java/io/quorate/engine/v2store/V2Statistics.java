@@ -31,7 +31,8 @@ public final class V2Statistics {
 
     void recordOutcome(Operation operation, V2Result result) {
         Outcomes counters = outcomes(operation);
-        (result instanceof V2Result.Rejection ? counters.failureCount : counters.successCount).increment();
+        (result instanceof V2Result.Rejection ? counters.failureCount : counters.successCount)
+                .increment();
     }
 
     private Outcomes outcomes(Operation operation) {

@@ -147,7 +147,9 @@ public final class ApplyLoop implements EventLoop {
         mailbox.post(new Batch(entries, responses));
     }
 
-    /** Queues a snapshot that replaces the state store after all work queued so far. Thread-safe. */
+    /**
+     * Queues a snapshot that replaces the state store after all work queued so far. Thread-safe.
+     */
     public void install(ReceivedSnapshot snapshot) {
         mailbox.post(new InstallSnapshot(snapshot));
     }
@@ -216,7 +218,10 @@ public final class ApplyLoop implements EventLoop {
         return !commitDeferred;
     }
 
-    /** Flushes the state store. If the disk is full, the next start replays the entries from the log. */
+    /**
+     * Flushes the state store. If the disk is full, the next start replays the entries from the
+     * log.
+     */
     private void flushOnStop() {
         try {
             IoThread.await(state.commit(Durability.SYNC));
@@ -320,8 +325,8 @@ public final class ApplyLoop implements EventLoop {
     }
 
     /**
-     * Replaces the state store with a snapshot. The snapshot includes all entries applied earlier in this
-     * iteration, because Raft never accepts a stale snapshot.
+     * Replaces the state store with a snapshot. The snapshot includes all entries applied earlier
+     * in this iteration, because Raft never accepts a stale snapshot.
      */
     private void installSnapshot(ReceivedSnapshot snapshot) {
         observer.setSnapshotInProgress(true);

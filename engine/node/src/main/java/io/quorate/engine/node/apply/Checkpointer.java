@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when to flush the state store to disk so that the log can be compacted. A checkpoint is due
- * after enough entries and bytes have been applied (a small flush costs as much as a large one), or
- * earlier if the log exceeds its size limit. At most one flush is in progress, and applying
- * continues meanwhile.
+ * Decides when to flush the state store to disk so that the log can be compacted. A checkpoint is
+ * due after enough entries and bytes have been applied (a small flush costs as much as a large
+ * one), or earlier if the log exceeds its size limit. At most one flush is in progress, and
+ * applying continues meanwhile.
  *
  * <p>Confined to the apply thread, except for the completion of a flush.
  */

@@ -44,8 +44,8 @@ public final class CompatibilityModeSwitch {
     }
 
     /**
-     * Persists the new mode. Must run after the log and the state store have been checked against each
-     * other.
+     * Persists the new mode. Must run after the log and the state store have been checked against
+     * each other.
      */
     public void enterNewMode() {
         if (!state.compatibilityMode().etcdSettings().equals(targetSettings)) {

@@ -26,12 +26,12 @@ public final class LogReplayer {
     private LogReplayer() {}
 
     /**
-     * Applies all remaining entries and flushes the state store. The caller must ensure that they are
-     * committed.
+     * Applies all remaining entries and flushes the state store. The caller must ensure that they
+     * are committed.
      *
      * @param filter selects the commands to apply; the others only advance the applied index
-     * @throws StorageException.CorruptionException if there is a gap between the state store and the log,
-     *     or an entry is unknown to this release
+     * @throws StorageException.CorruptionException if there is a gap between the state store and
+     *     the log, or an entry is unknown to this release
      */
     public static void replay(RaftLog log, StateMachine state, Predicate<Command> filter) {
         replay(log, log.lastIndex(), state, filter);
@@ -64,7 +64,8 @@ public final class LogReplayer {
     }
 
     /**
-     * Returns the members that result from applying the whole log, without modifying the state store.
+     * Returns the members that result from applying the whole log, without modifying the state
+     * store.
      *
      * @throws StorageException.CorruptionException as for {@link #replay}
      */

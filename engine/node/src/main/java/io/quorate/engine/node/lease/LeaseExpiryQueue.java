@@ -76,8 +76,8 @@ final class LeaseExpiryQueue {
     }
 
     /**
-     * Starts timers for all leases in the state machine. Each gets its granted or last checkpointed TTL,
-     * plus one election timeout for the time without a leader.
+     * Starts timers for all leases in the state machine. Each gets its granted or last checkpointed
+     * TTL, plus one election timeout for the time without a leader.
      */
     void loadLeases(long now, long electionTimeoutNanos) {
         List<Lease> leases = state.leases();

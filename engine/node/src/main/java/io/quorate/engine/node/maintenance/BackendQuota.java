@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the size of the state store. The quota is a local setting, so it never changes the effect of a
- * command. It only rejects proposals and triggers the NOSPACE alarm, which then applies to all
+ * Limits the size of the state store. The quota is a local setting, so it never changes the effect
+ * of a command. It only rejects proposals and triggers the NOSPACE alarm, which then applies to all
  * members. Thread-safe.
  */
 public final class BackendQuota {

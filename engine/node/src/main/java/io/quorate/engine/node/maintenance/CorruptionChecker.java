@@ -20,9 +20,9 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Detects corruption by comparing the hashes of the members' state stores. Hashes are comparable only
- * between members with the same compact revision. A check may read the whole state store and blocks
- * meanwhile. Not thread-safe.
+ * Detects corruption by comparing the hashes of the members' state stores. Hashes are comparable
+ * only between members with the same compact revision. A check may read the whole state store and
+ * blocks meanwhile. Not thread-safe.
  */
 public final class CorruptionChecker {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");

@@ -19,8 +19,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Hashes and defragments the state store, and records the durations. Each operation scans the whole store
- * on the calling thread.
+ * Hashes and defragments the state store, and records the durations. Each operation scans the whole
+ * store on the calling thread.
  */
 public final class MaintenanceOperations {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");

@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Retains the history of a time period. The revision is sampled ten times per period, or per hour
- * if the period is longer. After the first period, the state store is compacted to the revision of one
- * period ago; this repeats every period, or every hour. A failed compaction is retried at the next
- * sample.
+ * if the period is longer. After the first period, the state store is compacted to the revision of
+ * one period ago; this repeats every period, or every hour. A failed compaction is retried at the
+ * next sample.
  */
 final class PeriodicCompactor extends AutoCompactor {
     private static final Duration HOUR = Duration.ofHours(1);

@@ -213,10 +213,10 @@ public record Bootstrap(
     /**
      * Returns whether a state store that does not list this member can nevertheless belong to it.
      *
-     * <p>A member that joins applies the cluster's log from the beginning, and its state store can be
-     * flushed at any index before the entry that adds the member. That entry may not even be in its
-     * log yet. The state store is therefore rejected only if the log proves that it belongs to another
-     * member.
+     * <p>A member that joins applies the cluster's log from the beginning, and its state store can
+     * be flushed at any index before the entry that adds the member. That entry may not even be in
+     * its log yet. The state store is therefore rejected only if the log proves that it belongs to
+     * another member.
      */
     private static boolean mayPrecedeOwnAddition(RaftLog log, StateMachine state, long memberId) {
         LogPosition applied = state.applied();
@@ -253,8 +253,8 @@ public record Bootstrap(
     }
 
     /**
-     * Returns whether the log has a different, uncommitted entry at the applied index. The state store
-     * then comes from a snapshot, and the log reset was interrupted.
+     * Returns whether the log has a different, uncommitted entry at the applied index. The state
+     * store then comes from a snapshot, and the log reset was interrupted.
      */
     private static boolean isSupersededBySnapshot(RaftLog log, LogPosition applied) {
         return applied.index() > log.baseIndex()

@@ -60,12 +60,12 @@ public final class FirstStartValidator {
         // Skip the check after an interrupted first start: on a full disk, a member publishes its
         // client URLs before its first log record is durable.
         if (logIdentity.isPresent()) return;
-        boolean published =
+        boolean hasPublished =
                 clusterProbe.get().stream()
                         .flatMap(cluster -> cluster.members().stream())
                         .anyMatch(member ->
                                 member.id() == memberId && !member.clientUrls().isEmpty());
-        if (published) {
+        if (hasPublished) {
             throw new IllegalArgumentException(
                     "member " + Long.toHexString(memberId) + " has already been bootstrapped");
         }

@@ -183,8 +183,8 @@ public final class NodeMetrics {
     public record CheckpointDurations(Histogram submit, Histogram flush, Histogram total) {}
 
     /**
-     * Recomputes the member and alarm gauges from the state store, at startup and after a snapshot is
-     * installed. Must not run concurrently with the apply thread.
+     * Recomputes the member and alarm gauges from the state store, at startup and after a snapshot
+     * is installed. Must not run concurrently with the apply thread.
      */
     public void reloadStateGauges(long localId, StateMachine state) {
         Set<Gauge> activeGauges = new HashSet<>();

@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Replaces the state store and the log of this member with a received snapshot. It persists the term and
- * vote, replaces the state store, and then resets the log. A crash between the last two steps leaves the state store ahead of the log, which the next start repairs.
+ * Replaces the state store and the log of this member with a received snapshot. It persists the
+ * term and vote, replaces the state store, and then resets the log. A crash between the last two
+ * steps leaves the state store ahead of the log, which the next start repairs.
  *
  * <pre>
  * state      activity                       next state  trigger
@@ -140,7 +141,9 @@ final class SnapshotApplier {
         }
     }
 
-    /** Resets the log after the state store has been replaced. Returns false if the disk is full. */
+    /**
+     * Resets the log after the state store has been replaced. Returns false if the disk is full.
+     */
     boolean resetLog(LogPosition position) {
         try {
             storage.reset(position.index(), position.term());

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 
 /**
  * Holds the read views behind the snapshots that Raft has requested but not yet sent. A snapshot is
- * the state store as of its last commit. The log always continues from there, because it is compacted
- * only up to the last checkpoint. Confined to the Raft thread.
+ * the state store as of its last commit. The log always continues from there, because it is
+ * compacted only up to the last checkpoint. Confined to the Raft thread.
  */
 public final class OutgoingSnapshots {
 

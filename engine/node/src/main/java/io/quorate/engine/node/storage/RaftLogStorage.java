@@ -54,7 +54,8 @@ public final class RaftLogStorage implements LogStorage {
      * Creates the adapter.
      *
      * @param bytesWritten counts the bytes passed to the log, excluding the backend's own overhead
-     * @param appliedIndex the applied index of the state store, which is committed even if the stored commit index is lower
+     * @param appliedIndex the applied index of the state store, which is committed even if the
+     *     stored commit index is lower
      * @param conf the configuration at that index
      * @param snapshots creates the snapshots that Raft requests
      */
@@ -71,7 +72,8 @@ public final class RaftLogStorage implements LogStorage {
         this.appliedIndex = appliedIndex;
         this.writtenHardState = log.hardState();
         long commit = inferCommit(log, Math.max(writtenHardState.commit(), appliedIndex));
-        this.latestHardState = new HardState(writtenHardState.term(), writtenHardState.vote(), commit);
+        this.latestHardState =
+                new HardState(writtenHardState.term(), writtenHardState.vote(), commit);
     }
 
     /**
@@ -174,7 +176,8 @@ public final class RaftLogStorage implements LogStorage {
         }
         io.quorate.spi.storage.HardState hardState =
                 termOrVoteChanged() || commit > writtenCommit()
-                        ? new io.quorate.spi.storage.HardState(latestHardState.term(), latestHardState.vote(), commit)
+                        ? new io.quorate.spi.storage.HardState(
+                                latestHardState.term(), latestHardState.vote(), commit)
                         : null;
         CompletableFuture<Void> durableFuture = log.append(batch, hardState);
         bytesWritten.accept(hardState == null ? bytes : bytes + HARD_STATE_BYTES);
@@ -263,6 +266,10 @@ public final class RaftLogStorage implements LogStorage {
         cache.reset(index + 1);
         appliedIndex = index;
         writtenHardState = log.hardState();
-        latestHardState = new HardState(writtenHardState.term(), writtenHardState.vote(), writtenHardState.commit());
+        latestHardState =
+                new HardState(
+                        writtenHardState.term(),
+                        writtenHardState.vote(),
+                        writtenHardState.commit());
     }
 }

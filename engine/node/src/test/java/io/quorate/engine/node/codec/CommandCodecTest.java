@@ -91,8 +91,10 @@ class CommandCodecTest {
     @Test
     void rejectsMalformedData() {
         byte[] malformedData = {(byte) 0xff, (byte) 0xff, (byte) 0xff};
-        assertThrows(InvalidProtocolBufferException.class, () -> CommandCodec.requestId(malformedData));
-        assertThrows(InvalidProtocolBufferException.class, () -> CommandCodec.decode(malformedData));
+        assertThrows(
+                InvalidProtocolBufferException.class, () -> CommandCodec.requestId(malformedData));
+        assertThrows(
+                InvalidProtocolBufferException.class, () -> CommandCodec.decode(malformedData));
     }
 
     @Test

@@ -22,7 +22,8 @@ public sealed interface Result {
     record Put(long revision, @Nullable KeyValue previous) implements Result {}
 
     /** The result of a deletion. {@code previous} is empty if it was not requested. */
-    record DeleteRange(long revision, long deletedCount, List<KeyValue> previous) implements Result {}
+    record DeleteRange(long revision, long deletedCount, List<KeyValue> previous)
+            implements Result {}
 
     /**
      * The result of a transaction, with one result per operation of the executed branch. The

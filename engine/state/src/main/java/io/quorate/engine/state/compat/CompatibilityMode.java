@@ -10,7 +10,8 @@ import java.util.Optional;
 
 /**
  * Whether the log is applied in native mode, or in etcd-compatible mode where the two differ (ADR
- * 24). The mode is kept in the state store, so that offline tools replay the log in the same way. A state store that has never been part of a mixed cluster has no stored mode.
+ * 24). The mode is kept in the state store, so that offline tools replay the log in the same way. A
+ * state store that has never been part of a mixed cluster has no stored mode.
  *
  * @param etcdSettings the settings of the etcd members, or empty in native mode
  * @param sinceIndex the index of the last entry that was applied in the other mode, or 0 if there

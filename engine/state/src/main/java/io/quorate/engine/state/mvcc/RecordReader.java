@@ -36,7 +36,8 @@ public final class RecordReader implements AutoCloseable {
      * @param compactRevision supplies the latest compact revision, not that of the read's snapshot
      * @param isCanceled whether the request was canceled; polled before each record
      */
-    public RecordReader(StateStore store, LongSupplier compactRevision, BooleanSupplier isCanceled) {
+    public RecordReader(
+            StateStore store, LongSupplier compactRevision, BooleanSupplier isCanceled) {
         this.store = store;
         this.compactRevision = compactRevision;
         this.isCanceled = isCanceled;

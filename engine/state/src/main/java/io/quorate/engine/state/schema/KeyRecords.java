@@ -3,7 +3,8 @@ package io.quorate.engine.state.schema;
 import io.quorate.engine.state.model.KeyValue;
 
 /**
- * Encodes and decodes the records of {@link Keyspaces#KEY}, for tools that import or export a state store.
+ * Encodes and decodes the records of {@link Keyspaces#KEY}, for tools that import or export a state
+ * store.
  */
 public final class KeyRecords {
     private KeyRecords() {}

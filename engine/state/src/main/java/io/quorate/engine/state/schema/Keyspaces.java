@@ -5,8 +5,8 @@ import io.quorate.spi.storage.Keyspace;
 import java.util.List;
 
 /**
- * The keyspaces of the state store. Their names and IDs are those of etcd's buckets, and are part of the
- * on-disk format.
+ * The keyspaces of the state store. Their names and IDs are those of etcd's buckets, and are part
+ * of the on-disk format.
  */
 public final class Keyspaces {
     /**

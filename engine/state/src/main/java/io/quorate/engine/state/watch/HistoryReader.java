@@ -118,12 +118,17 @@ final class HistoryReader {
                 read(view, oldest, fromRevision, snapshot.revision());
             }
             return new Batch(
-                    buildMessages(snapshot.revision()), endRevision, compactedWatchers, compactRevision);
+                    buildMessages(snapshot.revision()),
+                    endRevision,
+                    compactedWatchers,
+                    compactRevision);
         }
     }
 
     private static boolean needsStore(List<Watcher> unsyncedWatchers, EventHistory.Node oldest) {
-        for (Watcher watcher : unsyncedWatchers) if (watcher.nextRevision <= oldest.revision) return true;
+        for (Watcher watcher : unsyncedWatchers) {
+            if (watcher.nextRevision <= oldest.revision) return true;
+        }
         return false;
     }
 

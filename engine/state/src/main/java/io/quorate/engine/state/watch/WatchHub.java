@@ -254,7 +254,8 @@ public final class WatchHub implements AutoCloseable {
 
     private void markUnsynced(Watcher watcher) {
         if (watcher.state != Watcher.State.SYNCED) return;
-        watcher.nextRevision = Math.max(watcher.nextRevision, requireNonNull(lastDispatched).revision + 1);
+        watcher.nextRevision =
+                Math.max(watcher.nextRevision, requireNonNull(lastDispatched).revision + 1);
         syncedWatchers.remove(watcher);
         addUnsynced(watcher);
     }

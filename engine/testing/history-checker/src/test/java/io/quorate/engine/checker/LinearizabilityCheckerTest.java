@@ -195,7 +195,8 @@ class LinearizabilityCheckerTest {
                             ? null
                             : new RegisterModel().step(state, next.input(), next.output());
             if (nextState != null) {
-                List<Operation<Input, Output>> otherOperations = new ArrayList<>(remainingOperations);
+                List<Operation<Input, Output>> otherOperations =
+                        new ArrayList<>(remainingOperations);
                 otherOperations.remove(next);
                 if (hasValidOrder(otherOperations, nextState)) {
                     return true;

@@ -36,7 +36,8 @@ enum InjectedBug {
             """
                     if (context.length != Long.BYTES) return;
                     // A response cannot acknowledge reads that were never requested.
-                    long readNumber = Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
+                    long readNumber =
+                            Math.min((long) LONG.get(context, 0), confirmedCount + pendingReads.size());
             """,
             """
                     long readNumber = confirmedCount + pendingReads.size();
@@ -141,8 +142,8 @@ enum InjectedBug {
     INTERRUPTED_JOIN_CHECKED_AGAIN(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
-            "if (logIdentity.isPresent()) return resume(",
-            "if (false) return resume("),
+            "if (logIdentity.isPresent()) {",
+            "if (false) {"),
     INTERRUPTED_BOOTSTRAP_CHECKED_AGAIN(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",

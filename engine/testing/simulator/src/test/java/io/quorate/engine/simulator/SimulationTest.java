@@ -75,7 +75,8 @@ class SimulationTest {
         assertTrue(completedCount > 0, "no client operation completed");
         // A single run may have no users, or no rejected operation.
         assertTrue(
-                SEEDS < 10 || rejectedCount > 0 && authChanges > 0, "the auth workload had no effect");
+                SEEDS < 10 || rejectedCount > 0 && authChanges > 0,
+                "the auth workload had no effect");
     }
 
     @Test

@@ -26,8 +26,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Crashes members at {@link CrashPoint}s. After each event it derives from every member's log, state store and disk which steps the member has just completed, so the engine needs no hooks. A point
- * is counted when the crashed member has started again.
+ * Crashes members at {@link CrashPoint}s. After each event it derives from every member's log,
+ * state store and disk which steps the member has just completed, so the engine needs no hooks. A
+ * point is counted when the crashed member has started again.
  */
 public final class CrashInjector {
     private static final int TARGET_CRASHES = 3;

@@ -33,7 +33,8 @@ import java.util.random.RandomGenerator;
  * @param crashPointPercent how often a member that reaches a {@link CrashPoint} crashes there
  * @param maxReadEntries the most entries that one read of a log returns; 0 for no limit. With a
  *     limit, each link delivers in order
- * @param commitsPerFlush the mean number of lazy commits after which a state store flushes without being requested to
+ * @param commitsPerFlush the mean number of lazy commits after which a state store flushes without
+ *     being requested to
  */
 public record SimulationSettings(
         Map<String, List<String>> initialCluster,

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
- * The disk of one machine, holding its log and its state store. One fsync of the log runs at a time and
- * covers the writes made before it began. A crash keeps a random prefix of the unsynced log writes
- * and, independently, of the unflushed state store commits.
+ * The disk of one machine, holding its log and its state store. One fsync of the log runs at a time
+ * and covers the writes made before it began. A crash keeps a random prefix of the unsynced log
+ * writes and, independently, of the unflushed state store commits.
  */
 final class VirtualDisk {
     private static final long MICRO = 1_000;

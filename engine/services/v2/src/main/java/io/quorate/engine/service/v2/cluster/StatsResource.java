@@ -134,7 +134,8 @@ public final class StatsResource {
         for (Operation operation : Operation.values()) {
             json.name(OPERATION_NAMES.get(operation) + "Success")
                     .value(statistics.successCount(operation));
-            json.name(OPERATION_NAMES.get(operation) + "Fail").value(statistics.failureCount(operation));
+            json.name(OPERATION_NAMES.get(operation) + "Fail")
+                    .value(statistics.failureCount(operation));
         }
         json.name("expireCount").value(statistics.expiredCount());
         json.name("watchers").value(localMember.store().watcherCount());

@@ -80,7 +80,9 @@ public final class Responses {
     private static DeleteRangeResponse deleteRange(
             Result.DeleteRange result, ResponseHeader header) {
         DeleteRangeResponse.Builder response =
-                DeleteRangeResponse.newBuilder().setHeader(header).setDeleted(result.deletedCount());
+                DeleteRangeResponse.newBuilder()
+                        .setHeader(header)
+                        .setDeleted(result.deletedCount());
         for (io.quorate.engine.state.model.KeyValue kv : result.previous()) {
             response.addPrevKvs(keyValue(kv));
         }
