@@ -22,7 +22,7 @@ public final class Compatibility {
     private static final Pattern FEATURE_ID = Pattern.compile("[A-Z][A-Z0-9]-\\d+|T\\d+");
     private static final Pattern TAG = Pattern.compile("@Tag\\(\\s*\"([^\"]+)\"\\s*\\)");
     private static final Pattern SESSION_TAG =
-            Pattern.compile("^# rows?: (.*)$", Pattern.MULTILINE);
+            Pattern.compile("^# covers: (.*)$", Pattern.MULTILINE);
 
     /** Matches the ID in the first column of a test table. IDs in parentheses do not count. */
     private static final Pattern TABLE_ROW =

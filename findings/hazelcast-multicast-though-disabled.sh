@@ -34,7 +34,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 class Finding {
-    /** Whether a socket of this process listens to Hazelcast's multicast port, 54327 (D437). */
+    /** Whether a socket of this process listens on Hazelcast's multicast port, 54327 (D437). */
     static boolean listens() throws Exception {
         return (Files.readString(Path.of("/proc/self/net/udp")) + Files.readString(Path.of("/proc/self/net/udp6"))).contains(":D437 ");
     }

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Helidon 4.5.0's TlsNioSocket, which WebServer uses for TLS by default, silently discards application data when a write
-# meets a handshake message: the handshake code clears the buffer that holds the bytes not yet encrypted.
+# coincides with a handshake message: the handshake code clears the buffer that holds the bytes not yet encrypted.
 #
 # 1. A write before the first read starts the handshake, and its bytes are lost. WebServer does not read first on a listener
-#    with a single ServerConnectionSelector, so a protocol in which the server speaks first loses its first message. With HTTP/2
+#    with a single ServerConnectionSelector, so a protocol in which the server sends first loses its first message. With HTTP/2
 #    the client misses SETTINGS and WINDOW_UPDATE, and stalls after 64 KiB.
 # 2. A large write during which the JDK updates its TLS 1.3 keys loses a few hundred bytes from its middle. By default that
 #    happens once per 128 GiB on a connection; this script lowers the limit.

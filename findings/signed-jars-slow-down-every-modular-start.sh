@@ -4,9 +4,9 @@
 #
 # Modular command-line tools that merely have Bouncy Castle in their lib directory start about 0.3 s later.
 #
-# What helps: remove the signature files and the manifest's digests, or keep the jar off the module path.
+# Workaround: remove the signature files and the manifest's digests, or keep the jar off the module path.
 #
-# Needs JDK 17 or newer and Maven. Exits with 0 while the JDK behaves like this.
+# Requires JDK 17 or newer and Maven. Exits with 0 if the JDK still behaves this way.
 set -euo pipefail
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT

@@ -110,7 +110,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Our client, whose retries the linearizability tests also check. -->
+      <!-- Quorate's client, whose retries the linearizability tests also check. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-client</artifactId>
       <scope>test</scope>

@@ -3,7 +3,7 @@
  *
  * FAULT_PATTERN  fnmatch pattern for "CALL PATH", such as "rename /data/member*". The calls are
  *                mkdir, rmdir, unlink, rename (PATH is the target), write and fsync.
- * FAULT_COUNT    the fault strikes just before this matching call, counted from 1 over all threads.
+ * FAULT_COUNT    the fault is injected just before this matching call, counted from 1 over all threads.
  * FAULT          KILL or TERM: the process gets the signal, and the call never happens.
  *                ENOSPC: from then on, every mkdir and write below FAULT_ROOT fails.
  */

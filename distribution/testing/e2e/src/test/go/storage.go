@@ -31,10 +31,10 @@ import (
 )
 
 const (
-	prefix   = "/pods/"
-	others   = "/others/"
-	rounds   = 20
-	patience = 60 * time.Second
+	prefix  = "/pods/"
+	others  = "/others/"
+	rounds  = 20
+	timeout = 60 * time.Second
 )
 
 var (
@@ -114,7 +114,7 @@ func consistentReads() string {
 }
 
 func main() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	cached, elsewhere := open(ctx, os.Args[1], os.Args[2])
 

@@ -5,8 +5,8 @@
 const { Etcd3 } = require('etcd3');
 
 const client = new Etcd3({ hosts: process.argv[2] });
-const print = (...words) => console.log(words.join(' '));
-const seen = (emitter, event) => new Promise(resolve => emitter.once(event, resolve));
+const print = (...fields) => console.log(fields.join(' '));
+const nextEvent = (emitter, event) => new Promise(resolve => emitter.once(event, resolve));
 
 async function keys() {
   await client.put('k/a').value('1');
@@ -23,9 +23,9 @@ async function keys() {
 async function watches() {
   const before = (await client.put('w/0').value('past')).header.revision;
   await client.put('w/1').value('x');
-  const past = await client.watch().prefix('w/').startRevision(before).withPreviousKV().create();
+  const historyWatcher = await client.watch().prefix('w/').startRevision(before).withPreviousKV().create();
   const events = [];
-  const done = new Promise(resolve => past.on('data', response => {
+  const done = new Promise(resolve => historyWatcher.on('data', response => {
     for (const event of response.events) {
       events.push([event.type, event.kv.key, event.kv.value, event.kv.version, event.prev_kv && event.prev_kv.value].join(','));
       if (String(event.kv.key) === 'w/end') resolve();
@@ -35,26 +35,26 @@ async function watches() {
   await client.delete().key('w/1');
   await client.put('w/end').value('');
   await done;
-  await past.cancel();
+  await historyWatcher.cancel();
   print('watch', events.join(' | '));
 
-  const only = await client.watch().key('w/2').only('delete').create();
-  const deletion = seen(only, 'delete');
+  const deleteWatcher = await client.watch().key('w/2').only('delete').create();
+  const deletion = nextEvent(deleteWatcher, 'delete');
   await client.put('w/2').value('unseen');
   await client.delete().key('w/2');
   print('delete', (await deletion).key);
-  await only.cancel();
+  await deleteWatcher.cancel();
 }
 
 async function leases() {
   const lease = client.lease(30);
   const id = await lease.grant();
   await lease.put('l/key').value('leased');
-  const alive = await lease.keepaliveOnce();
-  print('keepalive', alive.ID === id, alive.TTL);
-  const left = await client.leaseClient.leaseTimeToLive({ ID: id, keys: true });
-  print('ttl', left.grantedTTL, left.keys.map(String).join(','));
-  print('leases', (await client.leaseClient.leaseLeases()).leases.filter(one => one.ID === id).length);
+  const renewal = await lease.keepaliveOnce();
+  print('keepalive', renewal.ID === id, renewal.TTL);
+  const timeToLive = await client.leaseClient.leaseTimeToLive({ ID: id, keys: true });
+  print('ttl', timeToLive.grantedTTL, timeToLive.keys.map(String).join(','));
+  print('leases', (await client.leaseClient.leaseLeases()).leases.filter(entry => entry.ID === id).length);
   await lease.revoke();
   print('revoked', await client.get('l/key').string());
 }
@@ -62,8 +62,8 @@ async function leases() {
 async function locks() {
   const first = client.lock('lock').ttl(10);
   await first.acquire();
-  const refused = await client.lock('lock').ttl(10).acquire().then(() => 'got it', error => error.constructor.name);
-  print('lock', refused);
+  const secondAttempt = await client.lock('lock').ttl(10).acquire().then(() => 'acquired', error => error.constructor.name);
+  print('lock', secondAttempt);
   await first.release();
   print('lock', await client.lock('lock').do(() => 'held'));
 }
@@ -72,12 +72,12 @@ async function elections() {
   const election = client.election('election', 10);
   const observer = await election.observe();
   const first = election.campaign('first');
-  await seen(first, 'elected');
+  await nextEvent(first, 'elected');
   print('leader', await election.leader());
   const second = election.campaign('second');
   await first.proclaim('first, again');
   print('proclaimed', await election.leader());
-  const elected = seen(second, 'elected');
+  const elected = nextEvent(second, 'elected');
   await first.resign();
   await elected;
   print('then', await election.leader());

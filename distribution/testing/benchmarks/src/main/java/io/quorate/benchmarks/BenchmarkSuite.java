@@ -59,7 +59,7 @@ final class BenchmarkSuite {
                     step("steady-1", "steady --members 1 --rate 5000 --warm-up 10 --duration 15"),
                     step("steady-3", "steady --warm-up 10 --duration 15"),
                     step(
-                            "young-cluster",
+                            "short-warm-up-cluster",
                             "load --members 3 --workloads put --clients 1,100 --connections 12"
                                     + " --warm-up 10 --duration 5 --rounds 1"),
                     step("restart", "restart --warm-up 10 --duration 60"),
@@ -121,7 +121,7 @@ final class BenchmarkSuite {
                 }
                 String value = iterator.next();
                 switch (option) {
-                    case "--ours" -> quorateExecutable = Path.of(value);
+                    case "--quorate" -> quorateExecutable = Path.of(value);
                     case "--etcd" -> etcd = Optional.of(Path.of(value));
                     case "--out" -> resultsDirectory = Path.of(value);
                     case "--page" -> reportPage = Optional.of(Path.of(value));
@@ -137,7 +137,7 @@ final class BenchmarkSuite {
                     requireExecutable(
                             "--etcd", etcd.orElseThrow(BenchmarkSuite::missingEtcdOption));
             return new Config(
-                    requireExecutable("--ours", quorateExecutable),
+                    requireExecutable("--quorate", quorateExecutable),
                     etcdExecutable,
                     resultsDirectory,
                     reportPage.orElse(resultsDirectory.resolveSibling("performance.md")),
@@ -244,7 +244,7 @@ final class BenchmarkSuite {
                 long scaledValue = Math.round(Integer.parseInt(args.get(i + 1)) * scaleFactor);
                 args.set(i + 1, Long.toString(Math.max(minimum, scaledValue)));
             }
-            args.addAll(List.of("--server", "ours=" + config.quorateExecutable));
+            args.addAll(List.of("--server", "quorate=" + config.quorateExecutable));
             args.addAll(List.of("--server", "etcd=" + config.etcd));
             config.dataDirectory.ifPresent(
                     directory -> args.addAll(List.of("--dir", directory.toString())));

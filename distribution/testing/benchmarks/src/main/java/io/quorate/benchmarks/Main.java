@@ -111,7 +111,7 @@ member           like state, but against a whole server
 Suite and reports:
 all              runs the standard suite and updates the published tables
   --etcd FILE         etcd binary to compare with
-  --ours FILE         Quorate's bin/etcd (the one in the build's tarball directory)
+  --quorate FILE      Quorate's bin/etcd (the one in the build's tarball directory)
   --seconds N         approximate time budget (3480)
   --out DIR           directory for results (docs/reference/performance)
   --page FILE         page with tables to update (docs/reference/performance.md)

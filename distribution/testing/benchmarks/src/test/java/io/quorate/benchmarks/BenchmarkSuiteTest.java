@@ -16,7 +16,7 @@ import java.util.Optional;
 final class BenchmarkSuiteTest {
     private static final BenchmarkSuite.Config CONFIG =
             new BenchmarkSuite.Config(
-                    Path.of("ours"),
+                    Path.of("quorate"),
                     Path.of("etcd"),
                     Path.of("out"),
                     Path.of("page"),
@@ -44,7 +44,7 @@ final class BenchmarkSuiteTest {
         assertEquals(Duration.ofSeconds(4), fullOptions.duration());
         assertEquals(Duration.ofSeconds(1), scaledOptions.duration());
         assertEquals(100, scaledOptions.profile().clients());
-        assertEquals(List.of("ours", "etcd"), scaledOptions.serverNames());
+        assertEquals(List.of("quorate", "etcd"), scaledOptions.serverNames());
         assertEquals(
                 Optional.of(Duration.ofSeconds(7)), scaledOptions.withTimeBudget(7.2).timeBudget());
     }
@@ -55,9 +55,9 @@ final class BenchmarkSuiteTest {
         assertTrue(parseError(List.of(), home).contains("--etcd FILE"));
         assertTrue(
                 parseError(List.of("--etcd", "/bin/sh"), home)
-                        .contains("--ours: not an executable file"));
+                        .contains("--quorate: not an executable file"));
         assertTrue(
-                parseError(List.of("--etcd", "/no/etcd", "--ours", "/bin/sh"), home)
+                parseError(List.of("--etcd", "/no/etcd", "--quorate", "/bin/sh"), home)
                         .contains("--etcd: not an executable file: /no/etcd"));
     }
 

@@ -26,7 +26,7 @@ class FuzzHarnessIT {
         @FuzzTarget(allowedExceptions = IOException.class)
         void parse(byte[] input) throws IOException {
             String text = new String(input, StandardCharsets.UTF_8);
-            if (text.equals("throw")) throw new IllegalStateException("planted");
+            if (text.equals("throw")) throw new IllegalStateException("injected");
             if (text.equals("allocate")) sink = new byte[16 << 20];
             if (!text.equals("valid")) throw new IOException("rejected");
         }
@@ -110,6 +110,6 @@ class FuzzHarnessIT {
                 new Fuzzer(targetMethod("parse"), writeCorpus("throw"), directory)
                         .fuzz("-runs=10"));
         String log = Files.readString(directory.resolve("fuzz.log"), StandardCharsets.ISO_8859_1);
-        assertTrue(log.contains("IllegalStateException: planted"), log);
+        assertTrue(log.contains("IllegalStateException: injected"), log);
     }
 }

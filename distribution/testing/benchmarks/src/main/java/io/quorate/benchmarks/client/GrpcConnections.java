@@ -156,7 +156,7 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
     @Override
     public void close() {
         for (GrpcClientConnection connection : connections) {
-            connection.shutdownNow(Status.CANCELLED.withDescription("measured"));
+            connection.shutdownNow(Status.CANCELLED.withDescription("measurement finished"));
         }
         timer.shutdownNow();
     }

@@ -167,22 +167,22 @@ public final class Report {
                         .append(",\n"));
         List<String> lines = new ArrayList<>();
         rows.forEach((row, values) -> lines.add(json(row, values)));
-        out.append("  \"rows\": [\n").append(String.join(",\n", lines)).append("\n  ],\n");
+        out.append("  \"results\": [\n").append(String.join(",\n", lines)).append("\n  ],\n");
         if (!timeSeries.isEmpty()) {
             String joined = String.join(",\n", timeSeries.stream().map(Report::json).toList());
             out.append("  \"time_series\": [\n").append(joined).append("\n  ],\n");
         }
         lines.clear();
         distributions.forEach((key, latencies) -> lines.add(json(key, latencies)));
-        out.append("  \"curves\": [");
+        out.append("  \"latency_distributions\": [");
         if (!lines.isEmpty()) out.append('\n').append(String.join(",\n", lines)).append("\n  ");
         return out.append("]\n}\n").toString();
     }
 
     private String json(RowKey row, Map<String, List<Double>> values) {
         StringBuilder out =
-                new StringBuilder("    {\"title\": ").append(JsonWriter.quote(row.operation));
-        out.append(", \"setup\": ").append(JsonWriter.quote(row.loadLabel));
+                new StringBuilder("    {\"operation\": ").append(JsonWriter.quote(row.operation));
+        out.append(", \"load\": ").append(JsonWriter.quote(row.loadLabel));
         out.append(", \"metric\": ").append(JsonWriter.quote(row.metric.label));
         out.append(", \"values\": {");
         List<String> parts = new ArrayList<>();
@@ -216,7 +216,7 @@ public final class Report {
         }
         return String.format(
                 Locale.ROOT,
-                "    {\"title\": %s, \"setup\": %s, \"server\": %s, \"share_us\": [%s]}",
+                "    {\"operation\": %s, \"load\": %s, \"server\": %s, \"quantiles_us\": [%s]}",
                 JsonWriter.quote(key.operation),
                 JsonWriter.quote(key.loadLabel),
                 JsonWriter.quote(key.server),
@@ -234,7 +234,7 @@ public final class Report {
                                                 sample.p99Micros())))
                         .toList();
         return String.format(
-                "    {\"setup\": %s, \"server\": %s, \"second_p50_p99_us\": [%s]}",
+                "    {\"load\": %s, \"server\": %s, \"second_p50_p99_us\": [%s]}",
                 JsonWriter.quote(series.loadLabel()),
                 JsonWriter.quote(series.server()),
                 String.join(", ", samples));

@@ -84,7 +84,7 @@ public record ResultFile(
 
     static ResultFile parse(String name, String text) {
         Map<String, Object> file = asObject(JsonReader.parse(text));
-        if (!file.containsKey("rows")) {
+        if (!file.containsKey("results")) {
             Map<String, Double> storageResults = new LinkedHashMap<>();
             file.forEach((metric, value) -> storageResults.put(metric, (Double) value));
             return new ResultFile(name, Map.of(), List.of(), List.of(), List.of(), storageResults);
@@ -93,9 +93,9 @@ public record ResultFile(
         file.forEach((key, value) -> {
             if (value instanceof String string) metadata.put(key, string);
         });
-        List<Row> rows = asList(file.get("rows")).stream().map(ResultFile::parseRow).toList();
+        List<Row> rows = asList(file.get("results")).stream().map(ResultFile::parseRow).toList();
         List<LatencyDistribution> distributions =
-                asList(file.get("curves")).stream().map(ResultFile::parseDistribution).toList();
+                asList(file.get("latency_distributions")).stream().map(ResultFile::parseDistribution).toList();
         List<TimeSeries> timeSeries =
                 asList(file.getOrDefault("time_series", List.of())).stream()
                         .map(ResultFile::parseTimeSeries)
@@ -109,8 +109,8 @@ public record ResultFile(
         asObject(row.get("values"))
                 .forEach((server, serverValues) -> values.put(server, asNumbers(serverValues)));
         return new Row(
-                asString(row.get("title")),
-                asString(row.get("setup")),
+                asString(row.get("operation")),
+                asString(row.get("load")),
                 asString(row.get("metric")),
                 values,
                 asNumbers(row.getOrDefault("ratio", List.of())));
@@ -119,13 +119,13 @@ public record ResultFile(
     private static LatencyDistribution parseDistribution(Object json) {
         Map<String, Object> distribution = asObject(json);
         List<QuantileLatency> points = new ArrayList<>();
-        for (Object point : asList(distribution.get("share_us"))) {
+        for (Object point : asList(distribution.get("quantiles_us"))) {
             List<Double> pair = asNumbers(point);
             points.add(new QuantileLatency(pair.get(0), pair.get(1)));
         }
         return new LatencyDistribution(
-                asString(distribution.get("title")),
-                asString(distribution.get("setup")),
+                asString(distribution.get("operation")),
+                asString(distribution.get("load")),
                 asString(distribution.get("server")),
                 points);
     }
@@ -139,7 +139,7 @@ public record ResultFile(
                                 new Sample(values.get(0).intValue(), values.get(1), values.get(2)))
                         .toList();
         return new TimeSeries(
-                asString(series.get("setup")), asString(series.get("server")), samples);
+                asString(series.get("load")), asString(series.get("server")), samples);
     }
 
     private static List<Double> asNumbers(Object json) {

@@ -14,7 +14,7 @@ public final class StorageResults {
     /**
      * Adds a result.
      *
-     * @param name ends with the unit, as in {@code put rows/s}
+     * @param name ends with the unit, as in {@code put records/s}
      */
     public void add(String name, double value) {
         values.put(name, value);

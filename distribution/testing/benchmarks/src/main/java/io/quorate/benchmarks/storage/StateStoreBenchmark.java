@@ -77,9 +77,9 @@ public final class StateStoreBenchmark {
         results.addElapsedMillis("open ms", start);
         start = System.nanoTime();
         long records = scan(store, true);
-        results.addRate("full scan rows/s", records, start);
+        results.addRate("full scan records/s", records, start);
         start = System.nanoTime();
-        results.addRate("keys-only scan rows/s", scan(store, false), start);
+        results.addRate("keys-only scan records/s", scan(store, false), start);
 
         measureCompaction(store);
         results.addMebibytes(
@@ -109,7 +109,7 @@ public final class StateStoreBenchmark {
             latencies.record(System.nanoTime() - sentNanos);
         }
         store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC).join();
-        results.addRate("put rows/s", options.keys(), start);
+        results.addRate("put records/s", options.keys(), start);
         results.addLatencies("put commit", latencies);
     }
 
@@ -158,7 +158,7 @@ public final class StateStoreBenchmark {
                 }
             }
         }
-        results.addRate("range rows/s", records, start);
+        results.addRate("range records/s", records, start);
     }
 
     private static long scan(StateStore store, boolean readValues) {
@@ -202,7 +202,7 @@ public final class StateStoreBenchmark {
             latencies.record(System.nanoTime() - sentNanos);
         }
         store.commit(new WriteBatch(), new LogPosition(appliedIndex, 1), Durability.SYNC).join();
-        results.addRate("compaction rows/s", deletedCount, start);
+        results.addRate("compaction records/s", deletedCount, start);
         results.addLatencies("commit during compaction", latencies);
         reader.stopRequested = true;
         join(thread);

@@ -23,9 +23,9 @@ final class BenchmarkOptionsTest {
 
     @Test
     void allOptionsExceptServerHaveDefaults() {
-        BenchmarkOptions options = parse("load --server ours=bin/etcd");
+        BenchmarkOptions options = parse("load --server quorate=bin/etcd");
         assertEquals(
-                List.of(new BenchmarkOptions.Server("ours", Path.of("bin/etcd"))),
+                List.of(new BenchmarkOptions.Server("quorate", Path.of("bin/etcd"))),
                 options.servers());
         assertEquals(List.of(new LoadProfile(4, 64, 16, 256, 10_000, 0, 1)), options.profiles());
         assertEquals(Duration.ofSeconds(5), options.warmUp());

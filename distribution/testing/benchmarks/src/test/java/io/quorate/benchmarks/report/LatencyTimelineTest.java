@@ -29,14 +29,14 @@ final class LatencyTimelineTest {
     @Test
     void timelinesOfBothServersRoundTripThroughJson() {
         timeline.record(START, START + 2_000_000);
-        Report report = new Report(List.of("ours", "etcd"));
+        Report report = new Report(List.of("quorate", "etcd"));
         report.addTimeSeries("etcd", "3 members, 2,000 puts/s", timeline.samples());
-        report.addTimeSeries("ours", "3 members, 2,000 puts/s", timeline.samples());
+        report.addTimeSeries("quorate", "3 members, 2,000 puts/s", timeline.samples());
 
         ResultFile parsed = ResultFile.parse("steady", report.json(Map.of()));
 
         assertEquals(
-                List.of("ours", "etcd"),
+                List.of("quorate", "etcd"),
                 parsed.timeSeries().stream().map(ResultFile.TimeSeries::server).toList());
         assertEquals(timeline.samples(), parsed.timeSeries().getFirst().samples());
     }

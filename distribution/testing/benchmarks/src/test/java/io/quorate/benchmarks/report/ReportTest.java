@@ -18,9 +18,9 @@ import java.util.Map;
 final class ReportTest {
     @Test
     void ratiosAreComputedPerRound() {
-        Report report = new Report(List.of("ours", "etcd"));
+        Report report = new Report(List.of("quorate", "etcd"));
         for (double[] round : new double[][] {{10, 5}, {30, 10}, {4, 4}}) {
-            report.add("ours", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, round[0]);
+            report.add("quorate", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, round[0]);
             report.add("etcd", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, round[1]);
         }
         String row = report.toTextTable().lines().skip(1).findFirst().orElseThrow();
@@ -31,8 +31,8 @@ final class ReportTest {
 
     @Test
     void zeroDivisorYieldsNoRatio() {
-        Report report = new Report(List.of("ours", "etcd"));
-        report.add("ours", "range", "", Report.Metric.LOG_SYNCS, 1);
+        Report report = new Report(List.of("quorate", "etcd"));
+        report.add("quorate", "range", "", Report.Metric.LOG_SYNCS, 1);
         report.add("etcd", "range", "", Report.Metric.LOG_SYNCS, 0);
         assertTrue(report.toTextTable().contains("log fsyncs/request"));
         assertTrue(!report.json(Map.of()).contains("ratio"), report.json(Map.of()));

@@ -22,13 +22,13 @@ final class ResultFileTest {
      * Returns two rounds in which the first server has the higher throughput but uses more memory.
      */
     private static ResultFile sampleResults(String name) {
-        Report report = new Report(List.of("ours", "etcd"));
+        Report report = new Report(List.of("quorate", "etcd"));
         for (int round = 1; round <= 2; round++) {
-            report.add("ours", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 2_000 * round);
+            report.add("quorate", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 2_000 * round);
             report.add("etcd", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 1_000);
-            report.add("ours", "a < b & c", "", Report.Metric.RSS, 30);
+            report.add("quorate", "a < b & c", "", Report.Metric.RSS, 30);
             report.add("etcd", "a < b & c", "", Report.Metric.RSS, 10);
-            for (String server : List.of("ours", "etcd")) {
+            for (String server : List.of("quorate", "etcd")) {
                 Histogram latencies = new Histogram();
                 for (int i = 1; i <= 1_000; i++) latencies.record(i * 1_000L * round);
                 report.addLatencies(server, "put", "1 client", latencies);
@@ -43,10 +43,10 @@ final class ResultFileTest {
         assertEquals("load --clients 1", results.metadata().get("command"));
         ResultFile.Row row = results.rows().getFirst();
         assertEquals("put, 1 client", row.label());
-        assertEquals(List.of(2_000.0, 4_000.0), row.values().get("ours"));
+        assertEquals(List.of(2_000.0, 4_000.0), row.values().get("quorate"));
         assertEquals(List.of(2.0, 4.0), row.ratios());
         ResultFile.LatencyDistribution distribution = results.distributions().getFirst();
-        assertEquals("ours", distribution.server());
+        assertEquals("quorate", distribution.server());
         assertEquals(new ResultFile.QuantileLatency(1, 2_000), distribution.points().getLast());
         for (int i = 1; i < distribution.points().size(); i++) {
             assertTrue(

@@ -165,7 +165,7 @@ class ModulesIT {
 
     @Test
     void installationIsRelocatable() throws Exception {
-        Path directory = Files.createTempDirectory("a place with blanks ");
+        Path directory = Files.createTempDirectory("a path with spaces ");
         try {
             assertCommandSucceeds(
                     directory,

@@ -30,7 +30,7 @@ final class DiscoverySrvIT {
 
     @Test
     void discoversSecureEndpointsBeforeInsecureOnes() throws Exception {
-        Member member = members.start("ours", Binaries.quorate());
+        Member member = members.start("quorate", Binaries.quorate());
         int unusedPort = Member.freePort();
         try (FakeNameServer dns =
                 new FakeNameServer(

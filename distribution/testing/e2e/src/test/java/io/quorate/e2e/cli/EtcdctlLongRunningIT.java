@@ -69,7 +69,7 @@ final class EtcdctlLongRunningIT {
     @Test
     @Tag("SE-42")
     void requestAboveClientLimitIsRejectedLocally() {
-        Member member = members.start("ours", Binaries.quorate(), "--max-request-bytes=4194304");
+        Member member = members.start("quorate", Binaries.quorate(), "--max-request-bytes=4194304");
         String value = "x".repeat(3 << 20);
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {
@@ -95,7 +95,7 @@ final class EtcdctlLongRunningIT {
     void electHandsOverLeadershipOnInterrupt() throws Exception {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {
-            Member member = members.start("ours", Binaries.quorate());
+            Member member = members.start("quorate", Binaries.quorate());
             try (EtcdctlProcess firstCandidate =
                     start(etcdctlBinary, member, "elect", "race", "one")) {
                 String firstLeaderOutput = firstCandidate.readLines(2);
@@ -210,7 +210,7 @@ final class EtcdctlLongRunningIT {
     @Tag("CT-57")
     void checkDatascaleReportsMemoryUse() {
         for (Path etcdctlBinary : etcdctlBinaries()) {
-            Member member = members.start("ours", Binaries.quorate());
+            Member member = members.start("quorate", Binaries.quorate());
             Exec.Result report = etcdctl(etcdctlBinary, member, "check", "datascale", "--load=s");
             assertEquals(0, report.exitCode(), report::stderr);
             String expectedPattern =
@@ -235,7 +235,7 @@ final class EtcdctlLongRunningIT {
     void checkPerfRejectsNonEmptyPrefixAndReportsResults() {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {
-            Member member = members.start("ours", Binaries.quorate());
+            Member member = members.start("quorate", Binaries.quorate());
             etcdctl(etcdctlBinary, member, "put", "/etcdctl-check-perf/1", "in use");
             String rejected = format(etcdctl(etcdctlBinary, member, "check", "perf"));
             rejected += format(etcdctl(etcdctlBinary, member, "check", "perf", "--load=zz"));

@@ -80,7 +80,7 @@ final class EtcdctlSessionIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 
     /** The version label of Quorate's etcdctl. */
-    private static final String QUORATE_VERSION_LABEL = "own";
+    private static final String QUORATE_VERSION_LABEL = "quorate";
 
     private static final List<String> CLIENT_VERSIONS =
             List.of("3.4", "3.7", QUORATE_VERSION_LABEL);
@@ -178,19 +178,19 @@ final class EtcdctlSessionIT {
             return switch (client) {
                 case "3.4" -> {
                     EtcdctlRunner runner = new EtcdctlRunner(client, Binaries.etcdctl34());
-                    yield List.of(new Pairing(runner, "real"), new Pairing(runner, "ours"));
+                    yield List.of(new Pairing(runner, "etcd"), new Pairing(runner, "quorate"));
                 }
                 case "3.7" -> {
                     EtcdctlRunner runner = new EtcdctlRunner(client, Binaries.etcdctl37());
-                    yield List.of(new Pairing(runner, "real"), new Pairing(runner, "ours"));
+                    yield List.of(new Pairing(runner, "etcd"), new Pairing(runner, "quorate"));
                 }
                 default -> {
                     EtcdctlRunner quorateRunner =
                             new EtcdctlRunner(client, Binaries.quorateEtcdctl());
                     Pairing reference =
-                            new Pairing(new EtcdctlRunner("3.7", Binaries.etcdctl37()), "real");
-                    Pairing againstEtcd = new Pairing(quorateRunner, "real-own");
-                    Pairing againstQuorate = new Pairing(quorateRunner, "ours-own");
+                            new Pairing(new EtcdctlRunner("3.7", Binaries.etcdctl37()), "etcd");
+                    Pairing againstEtcd = new Pairing(quorateRunner, "etcd-for-quorate-etcdctl");
+                    Pairing againstQuorate = new Pairing(quorateRunner, "quorate-for-quorate-etcdctl");
                     if (ALL_FORMATS) yield List.of(reference, againstEtcd, againstQuorate);
                     boolean even = SESSIONS.indexOf(session.name()) % 2 == 0;
                     yield List.of(reference, even ? againstQuorate : againstEtcd);
@@ -202,7 +202,7 @@ final class EtcdctlSessionIT {
             return servers.computeIfAbsent(
                     pairing.server(),
                     name -> {
-                        boolean isEtcd = name.startsWith("real");
+                        boolean isEtcd = name.startsWith("etcd");
                         Member member =
                                 MEMBERS.start(
                                         name,
@@ -316,7 +316,7 @@ final class EtcdctlSessionIT {
 
         private List<String> substituteDirectory(List<String> args, Pairing pairing) {
             String directory = server(pairing).member().directory().toString();
-            return args.stream().map(arg -> arg.replace("{folder}", directory)).toList();
+            return args.stream().map(arg -> arg.replace("{dir}", directory)).toList();
         }
     }
 

@@ -53,8 +53,8 @@ final class EtcdctlV2SessionIT {
     @ValueSource(strings = {"v2-keys", "v2-members", "v2-auth"})
     void outputMatchesEtcdctl34(String name) {
         Path referenceBinary = Binaries.etcdctl34();
-        String referenceEndpoint = startServer("real");
-        String testedEndpoint = startServer("own");
+        String referenceEndpoint = startServer("reference");
+        String testedEndpoint = startServer("under-test");
         String memberId =
                 runEtcdctl(referenceBinary, referenceEndpoint, List.of("member", "list"), "")
                         .stdout()

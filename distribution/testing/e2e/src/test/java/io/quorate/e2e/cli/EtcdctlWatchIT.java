@@ -48,8 +48,8 @@ final class EtcdctlWatchIT {
         String[] flags = {
             "--initial-advertise-peer-urls=" + PEER_URL, "--initial-cluster=m1=" + PEER_URL
         };
-        quorate = MEMBERS.start("ours", Binaries.quorate(), flags);
-        etcd = MEMBERS.start("real", Binaries.etcd37(), flags);
+        quorate = MEMBERS.start("quorate", Binaries.quorate(), flags);
+        etcd = MEMBERS.start("etcd", Binaries.etcd37(), flags);
         quorateClient = new EtcdClient(quorate);
         etcdClient = new EtcdClient(etcd);
     }
@@ -67,9 +67,9 @@ final class EtcdctlWatchIT {
         "3.7, simple",
         "3.7, json",
         "3.7, fields",
-        "own, simple",
-        "own, json",
-        "own, fields"
+        "quorate, simple",
+        "quorate, json",
+        "quorate, fields"
     })
     @Tag("CT-27")
     @Tag("WA-01")
@@ -81,7 +81,7 @@ final class EtcdctlWatchIT {
     }
 
     @ParameterizedTest(name = "etcdctl {0}")
-    @CsvSource({"3.7", "own"})
+    @CsvSource({"3.7", "quorate"})
     @Tag("CT-29")
     void watchRunsACommandForEachEvent(String version) throws Exception {
         String script =
@@ -96,7 +96,7 @@ final class EtcdctlWatchIT {
     private static void assertSameOutput(String version, String format, List<String> command)
             throws Exception {
         Path referenceBinary = version.equals("3.4") ? Binaries.etcdctl34() : Binaries.etcdctl37();
-        Path binaryUnderTest = version.equals("own") ? Binaries.quorateEtcdctl() : referenceBinary;
+        Path binaryUnderTest = version.equals("quorate") ? Binaries.quorateEtcdctl() : referenceBinary;
         assertEquals(
                 captureWatchOutput(referenceBinary, version, format, command, etcd, etcdClient),
                 captureWatchOutput(

@@ -44,7 +44,7 @@ final class ListenAddressIT {
 
     /** Returns both server binaries by name. */
     private static Map<String, Path> serverBinaries() {
-        return Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate());
+        return Map.of("etcd", Binaries.etcd37(), "quorate", Binaries.quorate());
     }
 
     @Test
@@ -156,7 +156,7 @@ final class ListenAddressIT {
                             "user add root:pw",
                             "user add alice --no-password",
                             "role add writer",
-                            "role grant-permission writer write hers",
+                            "role grant-permission writer write allowed",
                             "user grant-role alice writer",
                             "auth enable")) {
                 Exec.Result setup =
@@ -165,7 +165,7 @@ final class ListenAddressIT {
             }
             for (Path etcdctlBinary : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
                 for (List<String> identityFlags : List.of(aliceFlags, rootFlags)) {
-                    for (String commandLine : List.of("put hers v", "put others v", "get hers")) {
+                    for (String commandLine : List.of("put allowed v", "put denied v", "get allowed")) {
                         Exec.Result result =
                                 runEtcdctl(etcdctlBinary, identityFlags, commandLine.split(" "));
                         output.append(result.exitCode()).append(result.stdout());
@@ -190,7 +190,7 @@ final class ListenAddressIT {
         String url = "unixs://" + socketFile;
         Member member =
                 members.create(
-                        "ours",
+                        "quorate",
                         Binaries.quorate(),
                         "--listen-client-urls=" + url,
                         "--advertise-client-urls=" + url,
@@ -324,7 +324,7 @@ final class ListenAddressIT {
         }
     }
 
-    /** Starts further members on exactly the same client and peer ports. */
+    /** Starts additional members on exactly the same client and peer ports. */
     @Test
     @Tag("FL-24")
     void reusePortRequiresFlagOnBothMembers() {

@@ -38,7 +38,7 @@ final class StartFlagsIT {
     @RegisterExtension final Members members = Members.perTest();
 
     private static Map<String, Path> serverBinaries() {
-        return Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate());
+        return Map.of("etcd", Binaries.etcd37(), "quorate", Binaries.quorate());
     }
 
     @Test
@@ -123,7 +123,7 @@ final class StartFlagsIT {
             long residentKilobytes = procStatusKilobytes(member.pid(), "VmRSS");
             long lockedKilobytes = procStatusKilobytes(member.pid(), "VmLck");
             assertTrue(lockedKilobytes > 0, member::diagnostics);
-            if (server.getKey().equals("real")) continue;
+            if (server.getKey().equals("etcd")) continue;
             assertTrue(
                     lockedKilobytes >= residentKilobytes,
                     () -> lockedKilobytes + " locked of " + residentKilobytes);

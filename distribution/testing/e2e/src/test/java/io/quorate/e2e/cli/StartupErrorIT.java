@@ -165,7 +165,7 @@ public final class StartupErrorIT {
             List<String> command = new ArrayList<>();
             command.addAll(List.of("sh", "-c", "ulimit -n 150; exec \"$0\" \"$@\""));
             command.add(serverBinary.toString());
-            command.addAll(validFlags(members.newDirectory("refused")));
+            command.addAll(validFlags(members.newDirectory("rejected")));
             Exec.Result result = Exec.run(command, Map.of(), "");
             assertEquals(1, result.exitCode(), result::stderr);
             assertTrue(result.stderr().contains(expectedMessage), result::stderr);
@@ -189,18 +189,18 @@ public final class StartupErrorIT {
     @Test
     void secondProcessWaitsForDataDirectoryLock() {
         Member owner = members.start("owner", Binaries.quorate());
-        put(owner, "kept");
+        put(owner, "key1");
         Member second =
                 members.create("second", Binaries.quorate(), "--data-dir=" + owner.dataDir());
         second.launch();
         awaitLog(second, "is in use by another process, which holds the lock on LOCK");
-        put(owner, "kept on");
+        put(owner, "key2");
         assertFalse(second.log().contains("ready to serve client requests"), second::diagnostics);
         owner.kill();
-        assertEquals(List.of("kept", "kept on"), listKeys(second));
+        assertEquals(List.of("key1", "key2"), listKeys(second));
         assertEquals(128 + 15, second.stop(), second::diagnostics);
         owner.start();
-        assertEquals(List.of("kept", "kept on"), listKeys(owner));
+        assertEquals(List.of("key1", "key2"), listKeys(owner));
     }
 
     private static void awaitLog(Member member, String expectedMessage) {
@@ -215,7 +215,7 @@ public final class StartupErrorIT {
     @Test
     void dataOfAnotherPluginIsRejectedUnchanged() throws IOException {
         Member member = members.start("file", Binaries.quorate());
-        put(member, "kept");
+        put(member, "key1");
         member.stop();
         Map<String, Long> before = checksums(member.dataDir());
         assertFalse(before.isEmpty());
@@ -230,13 +230,13 @@ public final class StartupErrorIT {
                         "--storage-state=memory"));
         assertEquals(before, checksums(member.dataDir()));
         member.start();
-        assertEquals(List.of("kept"), listKeys(member));
+        assertEquals(List.of("key1"), listKeys(member));
     }
 
     @Test
     void etcdDataDirectoryIsRejectedUnchanged() throws IOException {
         Member etcd = members.start("etcd", Binaries.etcd37());
-        put(etcd, "kept");
+        put(etcd, "key1");
         etcd.stop();
         Map<String, Long> before = checksums(etcd.dataDir());
         assertStartFails(
@@ -247,7 +247,7 @@ public final class StartupErrorIT {
                 List.of("--data-dir=" + etcd.dataDir()));
         assertEquals(before, checksums(etcd.dataDir()));
         etcd.start();
-        assertEquals(List.of("kept"), listKeys(etcd));
+        assertEquals(List.of("key1"), listKeys(etcd));
     }
 
     @Test
@@ -293,8 +293,8 @@ public final class StartupErrorIT {
                 lastLogLineOfFailedStart(
                         pluginsDirFlag, "--storage-setting=file.state.cache-byte=1MiB");
         assertTrue(line.contains("(did you mean \\\"cache-bytes\\\"?); valid settings: "), line);
-        Files.createDirectories(pluginsDirectory.resolve("twin"));
-        Files.copy(jar, pluginsDirectory.resolve("twin/twin.jar"));
+        Files.createDirectories(pluginsDirectory.resolve("duplicate"));
+        Files.copy(jar, pluginsDirectory.resolve("duplicate/duplicate.jar"));
         line = lastLogLineOfFailedStart(pluginsDirFlag);
         assertTrue(line.contains("two storage plugins are named \\\"acme\\\": " + jar), line);
     }
@@ -304,7 +304,7 @@ public final class StartupErrorIT {
      */
     private String lastLogLineOfFailedStart(String... flags) throws IOException {
         List<String> command = new ArrayList<>(List.of(Binaries.quorate().toString()));
-        command.addAll(validFlags(members.newDirectory("refused")));
+        command.addAll(validFlags(members.newDirectory("rejected")));
         command.addAll(List.of(flags));
         Exec.Result result = Exec.run(command, Map.of(), "");
         assertEquals(1, result.exitCode(), result::stderr);
@@ -379,7 +379,7 @@ public final class StartupErrorIT {
             Map<String, String> environment,
             List<String> flags)
             throws IOException {
-        Path directory = members.newDirectory("refused");
+        Path directory = members.newDirectory("rejected");
         List<String> command = new ArrayList<>(List.of(serverBinary.toString()));
         boolean usesConfigFile = flags.stream().anyMatch(flag -> flag.startsWith("--config-file"));
         if (!usesConfigFile) command.addAll(validFlags(directory));

@@ -57,8 +57,8 @@ public final class JetcdKvIT {
     @Tag("TX-01")
     @Tag("GS-18")
     void kvAndTxnResponsesMatchEtcd() {
-        Member quorate = members.start("ours", Binaries.quorate());
-        Member etcd = members.start("real", Binaries.etcd37());
+        Member quorate = members.start("quorate", Binaries.quorate());
+        Member etcd = members.start("etcd", Binaries.etcd37());
         assertEquals(String.join("\n", runRequests(etcd)), String.join("\n", runRequests(quorate)));
     }
 

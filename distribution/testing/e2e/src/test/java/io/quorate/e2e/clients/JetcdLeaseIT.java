@@ -57,7 +57,7 @@ public final class JetcdLeaseIT {
                 revoke: 5
                 a: 0
                 b: 1
-                time to live: gone of 0, keys []
+                time to live: expired of 0, keys []
                 keep alive failed: etcdserver: requested lease not found
                 revoke again failed: NOT_FOUND: etcdserver: requested lease not found
                 revoke unknown failed: NOT_FOUND: etcdserver: requested lease not found
@@ -115,7 +115,7 @@ public final class JetcdLeaseIT {
                 deleted: false, failed: false
                 kept: 1
                 left: DELETE 3
-                time to live: gone of 0, keys []
+                time to live: expired of 0, keys []
                 """,
                 JetcdLeaseIT::runExpiryScenario);
     }
@@ -157,7 +157,7 @@ public final class JetcdLeaseIT {
     private static String format(LeaseTimeToLiveResponse response) {
         return "%s of %d, keys %s"
                 .formatted(
-                        response.getTTL() < 0 ? "gone" : "some",
+                        response.getTTL() < 0 ? "expired" : "some",
                         response.getGrantedTTL(),
                         response.getKeys().stream().map(ByteSequence::toString).sorted().toList());
     }

@@ -49,7 +49,7 @@ final class JetcdMaintenanceIT {
         JetcdScenario.assertTranscript(
                 members,
                 """
-                status: 3.7, leads true, applied all true, term true, in use true, learner false, errors []
+                status: 3.7, leader true, applied all true, term true, in use true, learner false, errors []
                 hash at 0: d6351a75 compacted -1 at 4
                 hash at 3: 1fe6d6d6 compacted -1 at 4
                 hash at 4: d6351a75 compacted -1 at 4
@@ -59,7 +59,7 @@ final class JetcdMaintenanceIT {
                 defragment: done
                 a: 3
                 snapshot: true
-                snapshot is of whole pages true, of the right hash true
+                snapshot format: page-aligned true, checksum valid true
                 move leader to itself: done
                 move leader to unknown member failed: etcdserver: bad leader transferee
                 """,
@@ -92,7 +92,7 @@ final class JetcdMaintenanceIT {
                 "snapshot",
                 maintenance.snapshot(snapshotBytes),
                 size -> size == snapshotBytes.size());
-        scenario.recordLine("snapshot is " + describeSnapshot(snapshotBytes.toByteArray()));
+        scenario.recordLine("snapshot format: " + describeSnapshot(snapshotBytes.toByteArray()));
         long memberId = await(maintenance.statusMember(scenario.uri())).getHeader().getMemberId();
         scenario.recordResponse(
                 "move leader to itself", maintenance.moveLeader(memberId), _ -> "done");
@@ -103,7 +103,7 @@ final class JetcdMaintenanceIT {
     }
 
     private static String format(StatusResponse status) {
-        return "%s, leads %s, applied all %s, term %s, in use %s, learner %s, errors %s"
+        return "%s, leader %s, applied all %s, term %s, in use %s, learner %s, errors %s"
                 .formatted(
                         status.getVersion().replaceAll("\\.[0-9]+$", ""),
                         status.getLeader() == status.getHeader().getMemberId(),
@@ -133,7 +133,7 @@ final class JetcdMaintenanceIT {
                 Arrays.equals(
                         hash,
                         Arrays.copyOfRange(snapshotBytes, databaseBytes, snapshotBytes.length));
-        return "of whole pages %s, of the right hash %s"
+        return "page-aligned %s, checksum valid %s"
                 .formatted(databaseBytes % 512 == 0, hashMatches);
     }
 
@@ -150,7 +150,7 @@ final class JetcdMaintenanceIT {
                 alarms: []
                 filled: RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded
                 alarms: [NOSPACE]
-                own alarm: true
+                alarm names this member: true
                 errors: [memberID:SELF alarm:NOSPACE]
                 put failed: RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded
                 put before disarm failed: RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded
@@ -176,7 +176,7 @@ final class JetcdMaintenanceIT {
         StatusResponse status = await(maintenance.statusMember(scenario.uri()));
         long memberId = status.getHeader().getMemberId();
         scenario.recordResponse("alarms", maintenance.listAlarms(), JetcdMaintenanceIT::format);
-        scenario.recordLine("own alarm: " + (alarm.getMemberId() == memberId));
+        scenario.recordLine("alarm names this member: " + (alarm.getMemberId() == memberId));
         // Go's protobuf library deliberately prints one or two spaces at random.
         scenario.recordLine(
                 "errors: "

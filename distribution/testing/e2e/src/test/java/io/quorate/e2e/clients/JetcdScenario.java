@@ -53,8 +53,8 @@ public final class JetcdScenario {
      */
     static void assertTranscript(Members members, String expected, Steps steps, String... flags)
             throws Exception {
-        assertEquals(expected, run(members, "ours", Binaries.quorate(), steps, flags), "ours");
-        assertEquals(expected, run(members, "real", Binaries.etcd37(), steps, flags), "etcd");
+        assertEquals(expected, run(members, "quorate", Binaries.quorate(), steps, flags), "quorate");
+        assertEquals(expected, run(members, "etcd", Binaries.etcd37(), steps, flags), "etcd");
     }
 
     private static String run(

@@ -38,10 +38,10 @@ public final class JetcdWatchIT {
     @Tag("WA-14")
     @Tag("WA-15")
     void watchEventsMatchEtcd() throws Exception {
-        List<String> etcdEvents = runSession(members.start("real", Binaries.etcd37()));
+        List<String> etcdEvents = runSession(members.start("etcd", Binaries.etcd37()));
         assertEquals(
                 String.join("\n", etcdEvents),
-                String.join("\n", runSession(members.start("ours", Binaries.quorate()))));
+                String.join("\n", runSession(members.start("quorate", Binaries.quorate()))));
     }
 
     private static List<String> runSession(Member member) throws Exception {

@@ -53,7 +53,7 @@ final class KubeApiServerIT {
         certificates.issue("member");
         certificates.issueForJdk("apiserver");
 
-        List<String> quorateObjects = runAgainstStore("ours", Binaries.quorate(), certificates);
+        List<String> quorateObjects = runAgainstStore("quorate", Binaries.quorate(), certificates);
 
         assertEquals(runAgainstStore("etcd", Binaries.etcd37(), certificates), quorateObjects);
     }

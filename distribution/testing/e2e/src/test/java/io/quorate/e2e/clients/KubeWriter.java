@@ -24,7 +24,7 @@ final class KubeWriter {
     private static final int WRITES_PER_LIST = 25;
     private static final String CONFIG_MAP_TEMPLATE =
 """
-{"metadata":{"name":"%s","resourceVersion":"%s","labels":{"writer":"%s"}},"data":{"count":"%d","filling":"%s"}}\
+{"metadata":{"name":"%s","resourceVersion":"%s","labels":{"writer":"%s"}},"data":{"count":"%d","padding":"%s"}}\
 """;
 
     final Map<String, ConfigMap> acknowledgedItems = new TreeMap<>();

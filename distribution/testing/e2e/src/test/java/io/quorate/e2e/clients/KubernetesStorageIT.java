@@ -36,10 +36,10 @@ final class KubernetesStorageIT {
     @Tag("WA-26")
     void consistentListsAreServedFromWatchCacheAlsoThroughProxy() {
         Path testProgram = Binaries.kubernetesStorage();
-        Member etcd = members.start("real", Binaries.etcd37());
+        Member etcd = members.start("etcd", Binaries.etcd37());
         String expected = runSession(testProgram, etcd.endpoint(), "/registry");
         assertTrue(expected.contains(": 20 fallback=false success=true\n"), expected);
-        Member quorate = members.start("ours", Binaries.quorate());
+        Member quorate = members.start("quorate", Binaries.quorate());
         assertEquals(expected, runSession(testProgram, quorate.endpoint(), "/registry"));
         try (ProxyProcess proxy =
                 new ProxyProcess(Binaries.quorate(), quorate.endpoint(), List.of())) {

@@ -43,8 +43,8 @@ final class NodeClientIT {
     @Tag("MA-14")
     void nodeClientOutputMatchesEtcd() {
         Path directory = installClient();
-        String expected = runSession(directory, members.start("real", Binaries.etcd37()));
-        assertEquals(expected, runSession(directory, members.start("ours", Binaries.quorate())));
+        String expected = runSession(directory, members.start("etcd", Binaries.etcd37()));
+        assertEquals(expected, runSession(directory, members.start("quorate", Binaries.quorate())));
     }
 
     /** Installs the script and its dependencies, and returns their directory. */

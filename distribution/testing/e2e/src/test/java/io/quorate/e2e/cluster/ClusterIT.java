@@ -264,7 +264,7 @@ final class ClusterIT {
 
     /** Also runs against etcd, to confirm that the expected errors are etcd's. */
     @ParameterizedTest
-    @ValueSource(strings = {"ours", "etcd"})
+    @ValueSource(strings = {"quorate", "etcd"})
     @Tag("T16")
     @Tag("CL-05")
     @Tag("ER-53")
@@ -293,7 +293,7 @@ final class ClusterIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ours", "etcd"})
+    @ValueSource(strings = {"quorate", "etcd"})
     @Tag("T16")
     void secondConcurrentMembershipChangeTimesOut(String server) {
         // Pausing the followers keeps the first change from being committed.
@@ -341,7 +341,7 @@ final class ClusterIT {
     }
 
     private Cluster startCluster(String server, String... flags) {
-        Path executable = server.equals("ours") ? Binaries.quorate() : Binaries.etcd37();
+        Path executable = server.equals("quorate") ? Binaries.quorate() : Binaries.etcd37();
         Cluster cluster = new Cluster(members, executable);
         for (String name : List.of("a", "b", "c")) cluster.withMember(name, flags);
         return cluster.start();

@@ -29,7 +29,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tests that a Quorate member and an etcd member compute the same cluster ID from the peer URLs and
+ * Tests that a Quorate member and an upstream etcd member compute the same cluster ID from the peer URLs and
  * the token, whether Quorate or etcd hosts the discovery service.
  */
 @Timeout(300)
@@ -60,12 +60,12 @@ final class DiscoveryIT {
                         Binaries.quorateEtcdctl().toString(),
                         endpoints,
                         "put",
-                        "/_etcd/registry/meeting/_config/size",
+                        "/_etcd/registry/test-token/_config/size",
                         "2");
         assertEquals("OK\n", Exec.run(setClusterSize, Map.of(), "").stdout());
         assertSameClusterId(
-                members.create("theirs", Binaries.etcd37()),
-                "--discovery-token=meeting",
+                members.create("etcd", Binaries.etcd37()),
+                "--discovery-token=test-token",
                 "--discovery-endpoints=http://" + service.endpoint());
     }
 
@@ -76,7 +76,7 @@ final class DiscoveryIT {
     @Tag("SD-12")
     void v2DiscoveryHostedByEtcd() throws Exception {
         Member service = members.start("service", Binaries.etcd34(), "--enable-v2");
-        String discoveryUrl = "http://" + service.endpoint() + "/v2/keys/discovery/meeting";
+        String discoveryUrl = "http://" + service.endpoint() + "/v2/keys/discovery/test-token";
         HttpRequest setClusterSize =
                 HttpRequest.newBuilder(URI.create(discoveryUrl + "/_config/size"))
                         .header("Content-Type", "application/x-www-form-urlencoded")
@@ -84,7 +84,7 @@ final class DiscoveryIT {
                         .build();
         assertEquals(201, send(setClusterSize).statusCode());
         assertSameClusterId(
-                members.create("theirs", Binaries.etcd34(), "--logger=zap"),
+                members.create("etcd", Binaries.etcd34(), "--logger=zap"),
                 "--discovery=" + discoveryUrl);
     }
 
@@ -109,7 +109,7 @@ final class DiscoveryIT {
                 discoveryUrl.matches("http://" + service.endpoint() + "/[0-9a-f]{32}"),
                 discoveryUrl);
         assertSameClusterId(
-                members.create("theirs", Binaries.etcd34(), "--logger=zap"),
+                members.create("etcd", Binaries.etcd34(), "--logger=zap"),
                 "--discovery=" + discoveryUrl);
     }
 
@@ -122,7 +122,7 @@ final class DiscoveryIT {
 
     private void assertSameClusterId(Member etcdMember, String... flags) {
         List<Member> clusterMembers =
-                List.of(members.create("ours", Binaries.quorate()), etcdMember);
+                List.of(members.create("quorate", Binaries.quorate()), etcdMember);
         List<CompletableFuture<String>> startLogLines = new ArrayList<>();
         for (Member member : clusterMembers) {
             startLogLines.add(

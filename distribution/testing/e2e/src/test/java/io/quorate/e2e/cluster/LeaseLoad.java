@@ -100,7 +100,7 @@ final class LeaseLoad implements AutoCloseable {
             LockSupport.parkNanos(BATCH_INTERVAL_NANOS);
             return countKeysUnder("idle") == 0;
         });
-        assertEquals(grantedCount, countKeysUnder("kept"), "leases that are alive");
+        assertEquals(grantedCount, countKeysUnder("kept"), "number of live leases");
     }
 
     private long countKeysUnder(String prefix) {

@@ -55,13 +55,13 @@ final class RestoredClusterIT {
             Set<String> memberIds, String clusterId, String keyDump, Path snapshot) {}
 
     @ParameterizedTest
-    @ValueSource(strings = {"ours", "etcd"})
+    @ValueSource(strings = {"quorate", "etcd"})
     @Tag("T15")
     @Tag("UT-03")
     @Tag("EX-08")
     void survivingOldMemberNeitherJoinsNorDisruptsRestoredCluster(String server)
             throws IOException {
-        boolean isQuorate = server.equals("ours");
+        boolean isQuorate = server.equals("quorate");
         Path etcdutl = isQuorate ? Binaries.quorateEtcdutl() : Binaries.etcdutl37();
         Cluster cluster =
                 new Cluster(members, isQuorate ? Binaries.quorate() : Binaries.etcd37())

@@ -63,7 +63,7 @@ final class CorruptionIT {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("corruption test: -Dcorruptions=" + BIT_FLIPS + " -Dseed=" + seed);
         Random random = new Random(seed);
-        Member member = createMember("whole", plugin);
+        Member member = createMember("original", plugin);
         member.start();
         HashKVResponse expected;
         try (EtcdClient client = new EtcdClient(member)) {
@@ -75,15 +75,15 @@ final class CorruptionIT {
             for (int i = 0; i < TRAILING_WRITES; i++) put(client, random);
         }
         member.kill();
-        Member intactMember = createMember("undamaged", plugin);
+        Member intactMember = createMember("intact", plugin);
         copyDirectory(member.dataDir(), intactMember.dataDir());
         assertFalse(detectsCorruption(intactMember, expected), intactMember::diagnostics);
         intactMember.kill();
         int detectedCount = 0;
         for (int i = 0; i < BIT_FLIPS; i++) {
-            Member corruptedMember = createMember("damaged", plugin);
+            Member corruptedMember = createMember("corrupted", plugin);
             copyDirectory(member.dataDir(), corruptedMember.dataDir());
-            System.out.println("damaged: " + flipOneBit(corruptedMember.dataDir(), random));
+            System.out.println("corrupted: " + flipOneBit(corruptedMember.dataDir(), random));
             if (detectsCorruption(corruptedMember, expected)) detectedCount++;
             corruptedMember.kill();
         }

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 
 /**
  * Commands that write files are atomic: after SIGKILL, SIGTERM or a full disk, the result is
- * complete or is not used, the source is unharmed, and the same command succeeds when repeated.
+ * complete or is not used, the source is unmodified, and the same command succeeds when repeated.
  *
  * <p>{@code src/test/c/file-faults.c} injects the fault at a chosen file system call of the real
  * process. {@code -Dinterrupt.step=N} replaces the chosen calls by every N-th call.

@@ -102,7 +102,7 @@ final class SignalIT {
                 "#!/bin/sh\nexec perl -e '%s' %s \"$@\"\n"
                         .formatted(perlScript, Binaries.quorate()));
         Files.setPosixFilePermissions(wrapperScript, PosixFilePermissions.fromString("rwx------"));
-        Member member = members.start("asked", wrapperScript, Member.LONG_TIMEOUT_FLAG);
+        Member member = members.start("wrapped", wrapperScript, Member.LONG_TIMEOUT_FLAG);
         ProcessHandle.of(member.pid()).orElseThrow().children().forEach(ProcessHandle::destroy);
         assertEquals(0, member.awaitExit(), member::diagnostics);
         assertGracefulShutdown(member);

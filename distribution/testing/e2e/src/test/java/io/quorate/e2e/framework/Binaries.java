@@ -51,19 +51,19 @@ public final class Binaries {
 
     /** Returns the reference server, etcd 3.7. */
     public static Path etcd37() {
-        return findReferenceProgram("etcd 3.7", "real.etcd", "ETCD37", cachedEtcd37Binary("etcd"));
+        return findReferenceProgram("etcd 3.7", "reference.etcd", "ETCD37", cachedEtcd37Binary("etcd"));
     }
 
     /** Returns the etcdctl of etcd 3.7. */
     public static Path etcdctl37() {
         return findReferenceProgram(
-                "etcdctl 3.7", "real.etcdctl", "ETCDCTL37", cachedEtcd37Binary("etcdctl"));
+                "etcdctl 3.7", "reference.etcdctl", "ETCDCTL37", cachedEtcd37Binary("etcdctl"));
     }
 
     /** Returns the etcdutl of etcd 3.7. */
     public static Path etcdutl37() {
         return findReferenceProgram(
-                "etcdutl 3.7", "real.etcdutl", "ETCDUTL37", cachedEtcd37Binary("etcdutl"));
+                "etcdutl 3.7", "reference.etcdutl", "ETCDUTL37", cachedEtcd37Binary("etcdutl"));
     }
 
     /** Returns Quorate's etcdutl. */
@@ -73,13 +73,13 @@ public final class Binaries {
 
     /** Returns etcd 3.4, the oldest release whose clients are supported. */
     public static Path etcd34() {
-        return findReferenceProgram("etcd 3.4", "real.etcd34", "ETCD34", Path.of("/usr/bin/etcd"));
+        return findReferenceProgram("etcd 3.4", "reference.etcd34", "ETCD34", Path.of("/usr/bin/etcd"));
     }
 
     /** Returns the etcdctl of etcd 3.4, as packaged by Debian. */
     public static Path etcdctl34() {
         return findReferenceProgram(
-                "etcdctl 3.4", "real.etcdctl34", "ETCDCTL34", Path.of("/usr/bin/etcdctl"));
+                "etcdctl 3.4", "reference.etcdctl34", "ETCDCTL34", Path.of("/usr/bin/etcdctl"));
     }
 
     /** Returns the browser for the console tests. */
@@ -139,7 +139,7 @@ public final class Binaries {
     private static Path findReferenceProgram(
             String description, String property, String environmentVariable, Path defaultPath) {
         return findReferenceProgram(
-                description, property, environmentVariable, defaultPath, "real-etcd.sh");
+                description, property, environmentVariable, defaultPath, "reference-etcd.sh");
     }
 
     private static Path findReferenceProgram(

@@ -88,7 +88,7 @@ public record EtcdctlRunner(String version, Path executable) {
 
     private static String normalize(Member member, String format, String text) {
         String normalized = text.replace(member.endpoint(), "ENDPOINT");
-        normalized = normalized.replace(member.directory().toString(), "FOLDER");
+        normalized = normalized.replace(member.directory().toString(), "DIR");
         normalized = normalized.replaceAll("lease [0-9a-f]{16} granted", "lease ID granted");
         normalized = normalized.replaceAll("\"(ts|target|caller)\":\"[^\"]*\"", "\"$1\":\"…\"");
         normalized = normalized.replaceAll("(\"raft_?term\"|\"RaftTerm\") ?: ?\\d+", "$1:N");

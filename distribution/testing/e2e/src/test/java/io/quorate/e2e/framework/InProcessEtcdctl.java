@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Runs our etcdctl inside the test JVM, which saves one JVM start for each command of a session.
+ * Runs Quorate's etcdctl inside the test JVM, which saves one JVM start for each command of a session.
  * {@code -Detcdctl.process=true} runs every command through {@code bin/etcdctl} instead.
  */
 public final class InProcessEtcdctl {
@@ -29,7 +29,7 @@ public final class InProcessEtcdctl {
     private InProcessEtcdctl() {}
 
     /**
-     * Returns whether {@code command} runs our etcdctl and does not need a process. Non-ASCII
+     * Returns whether {@code command} runs Quorate's etcdctl and does not need a process. Non-ASCII
      * arguments need one, because decoding them is the launcher's job.
      */
     public static boolean supports(List<String> command) {

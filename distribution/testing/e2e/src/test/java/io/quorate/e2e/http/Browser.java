@@ -40,7 +40,7 @@ final class Browser implements AutoCloseable {
         this.downloadDirectory = downloadDirectory;
         var options = new ChromeOptions().setBinary(Binaries.chromium().toFile());
         // The sandbox is disabled because it cannot start as root. The only host name that resolves
-        // is stranger.test, which tests use as a cross-origin host.
+        // is other-origin.test, which tests use as a cross-origin host.
         options.addArguments(
                 "--headless",
                 "--no-sandbox",
@@ -49,7 +49,7 @@ final class Browser implements AutoCloseable {
                 "--no-proxy-server",
                 "--hide-scrollbars",
                 "--disable-lcd-text",
-                "--host-resolver-rules=MAP stranger.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE"
+                "--host-resolver-rules=MAP other-origin.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE"
                         + " 127.0.0.1");
         var service =
                 new ChromeDriverService.Builder()

@@ -221,13 +221,13 @@ final class ConsoleIT {
                 .click("New key…")
                 .type("[name=key]", "/app/motd")
                 .type("[name=value]", "first");
-        browser.click("Create").awaitText(".value", "first").click("Edit").type("textarea", "mine");
-        jsonClient.put("/app/motd", "theirs");
-        browser.click("Save").awaitText("nothing was written").awaitText("form .removed", "theirs");
-        assertEquals(Optional.of("theirs"), jsonClient.get("/app/motd"));
+        browser.click("Create").awaitText(".value", "first").click("Edit").type("textarea", "local edit");
+        jsonClient.put("/app/motd", "remote edit");
+        browser.click("Save").awaitText("nothing was written").awaitText("form .removed", "remote edit");
+        assertEquals(Optional.of("remote edit"), jsonClient.get("/app/motd"));
 
-        browser.click("Overwrite").awaitText(".value", "mine");
-        assertEquals(Optional.of("mine"), jsonClient.get("/app/motd"));
+        browser.click("Overwrite").awaitText(".value", "local edit");
+        assertEquals(Optional.of("local edit"), jsonClient.get("/app/motd"));
     }
 
     @Test
@@ -323,7 +323,7 @@ final class ConsoleIT {
 
     @Test
     void crossOriginPageCannotReadOrWrite() {
-        String otherOrigin = "http://stranger.test:" + member.clientPort();
+        String otherOrigin = "http://other-origin.test:" + member.clientPort();
         String put = "{\"success\":[{\"request_put\":{\"key\":\"eA==\",\"value\":\"eA==\"}}]}";
         String fetchTemplate =
                 "fetch('http://"
@@ -498,7 +498,7 @@ final class ConsoleIT {
         secondMember.kill();
         browser.awaitText("m2 is unreachable")
                 .awaitText("This member has no leader")
-                .screenshot("trouble");
+                .screenshot("warnings");
         open("keys=/jobs/0100").awaitText(".value", "vvv");
     }
 

@@ -63,8 +63,8 @@ final class JsonDifferentialIT {
         String[] flags = {
             "--initial-advertise-peer-urls=" + PEER_URL, "--initial-cluster=m1=" + PEER_URL
         };
-        Member etcd = members.start("real", Binaries.etcd37(), flags);
-        Member quorate = members.start("ours", Binaries.quorate(), flags);
+        Member etcd = members.start("etcd", Binaries.etcd37(), flags);
+        Member quorate = members.start("quorate", Binaries.quorate(), flags);
         List<String> expected = new ArrayList<>();
         List<String> actual = new ArrayList<>();
         try (HttpClient client = HttpClient.newHttpClient()) {
@@ -77,12 +77,12 @@ final class JsonDifferentialIT {
     }
 
     /**
-     * Returns the requests in {@code calls.txt}, plus a transaction for every combination of
+     * Returns the requests in {@code requests.txt}, plus a transaction for every combination of
      * comparison target and result.
      */
     private static List<String> requestLines() throws IOException {
         List<String> requestLines = new ArrayList<>();
-        try (InputStream file = JsonDifferentialIT.class.getResourceAsStream("/json/calls.txt")) {
+        try (InputStream file = JsonDifferentialIT.class.getResourceAsStream("/json/requests.txt")) {
             String text = new String(file.readAllBytes(), StandardCharsets.UTF_8);
             text.lines().filter(line -> !line.startsWith("#")).forEach(requestLines::add);
         }

@@ -113,7 +113,7 @@ final class JsonWatchersIT {
         certificates.issueForJdk("server");
         Member member =
                 members.create(
-                                "ours",
+                                "quorate",
                                 Binaries.quorate(),
                                 "--cert-file=" + certificates.certificate("server"),
                                 "--key-file=" + certificates.key("server"),
@@ -253,7 +253,7 @@ final class JsonWatchersIT {
     @Tag("GW-07")
     void stalledOrResetClientsDoNotAffectOthers() throws Exception {
         Member member =
-                members.create("ours", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
+                members.create("quorate", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
         member.start();
         String largePutJson = "{\"key\":\"dy8x\",\"value\":\"" + "A".repeat(LARGE_BYTES) + "\"}";
         long rssBefore = member.residentBytes();

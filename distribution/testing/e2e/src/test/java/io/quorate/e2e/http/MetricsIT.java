@@ -100,10 +100,10 @@ final class MetricsIT {
     @Tag("ME-46")
     void exportsEveryEtcdMetricFamily() throws Exception {
         Map<String, Family> etcd =
-                PrometheusText.parse(scrapeAfterWorkload(members.start("real", Binaries.etcd37())))
+                PrometheusText.parse(scrapeAfterWorkload(members.start("etcd", Binaries.etcd37())))
                         .families();
         Map<String, Family> quorate =
-                PrometheusText.parse(scrapeAfterWorkload(members.start("ours", Binaries.quorate())))
+                PrometheusText.parse(scrapeAfterWorkload(members.start("quorate", Binaries.quorate())))
                         .families();
         Set<String> expected = new TreeSet<>(etcd.keySet());
         expected.removeAll(ETCD_ONLY_METRICS);
@@ -131,7 +131,7 @@ final class MetricsIT {
         Path promtool = Binaries.promtool();
         Map<String, String> lintOutputs = new HashMap<>();
         for (var server :
-                Map.of("real", Binaries.etcd37(), "ours", Binaries.quorate()).entrySet()) {
+                Map.of("etcd", Binaries.etcd37(), "quorate", Binaries.quorate()).entrySet()) {
             String metricsAddress = "127.0.0.1:" + Member.freePort();
             Member member =
                     members.start(
@@ -143,8 +143,8 @@ final class MetricsIT {
             lintOutputs.put(
                     server.getKey() + " probes", lint(promtool, get(metricsAddress, "/metrics")));
         }
-        Set<String> etcdProblems = lintOutputs.get("real").lines().collect(Collectors.toSet());
-        for (String outputName : List.of("ours", "ours probes")) {
+        Set<String> etcdProblems = lintOutputs.get("etcd").lines().collect(Collectors.toSet());
+        for (String outputName : List.of("quorate", "quorate probes")) {
             Set<String> problems = new TreeSet<>(lintOutputs.get(outputName).lines().toList());
             problems.removeAll(etcdProblems);
             assertEquals(Set.of(), problems, outputName);
@@ -214,7 +214,7 @@ final class MetricsIT {
         String metricsAddress = "127.0.0.1:" + Member.freePort();
         Member member =
                 members.start(
-                        "ours",
+                        "quorate",
                         Binaries.quorate(),
                         "--listen-metrics-urls=http://" + metricsAddress);
         assertEquals("ok\n", get(metricsAddress, "/livez"));

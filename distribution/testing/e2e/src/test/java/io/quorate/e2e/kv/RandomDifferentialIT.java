@@ -145,8 +145,8 @@ final class RandomDifferentialIT {
     private void compareRandomRequests(boolean useLeases) throws Exception {
         seed = Long.getLong("seed", System.nanoTime());
         System.out.println("random differential: -Dseed=" + seed + " -Doperations=" + OPERATIONS);
-        Member quorate = members.start("ours", Binaries.quorate());
-        Member etcd = members.start("real", referenceExecutable());
+        Member quorate = members.start("quorate", Binaries.quorate());
+        Member etcd = members.start("etcd", referenceExecutable());
         try (EtcdClient quorateClient = new EtcdClient(quorate);
                 EtcdClient etcdClient = new EtcdClient(etcd)) {
             compareRandomRequests(quorateClient, etcdClient, useLeases);

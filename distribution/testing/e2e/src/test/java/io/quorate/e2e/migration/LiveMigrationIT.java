@@ -42,7 +42,7 @@ import java.util.function.Consumer;
  */
 final class LiveMigrationIT {
     private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
-    private static final boolean USE_PEER_TLS = !Boolean.getBoolean("migration.plain");
+    private static final boolean USE_PEER_TLS = !Boolean.getBoolean("migration.plaintext");
 
     /** Whether to replace all three members rather than one. */
     private static final boolean REPLACE_ALL = Boolean.getBoolean("migration.all");
@@ -151,7 +151,7 @@ final class LiveMigrationIT {
             retry(() -> cluster.client(member).kv().get("any"));
         }
         System.out.printf(
-                "%-20s led by %-9s %s%n", step, cluster.leader().name(), load.latencySummary());
+                "%-20s leader %-9s %s%n", step, cluster.leader().name(), load.latencySummary());
     }
 
     /**
@@ -162,7 +162,7 @@ final class LiveMigrationIT {
         cluster.transferLeadership(newMember);
         String allPeersChecked = "\"number-of-peers-checked\":" + (cluster.members().size() - 1);
         Client client = cluster.client(cluster.members().getFirst());
-        String key = MigrationLoad.PREFIX + "brief";
+        String key = MigrationLoad.PREFIX + "short-lived";
         retry(() ->
                 client.kv()
                         .put(

@@ -51,9 +51,9 @@ class SnapshotIT {
     @Tag("UT-02")
     @Tag("UT-07")
     void etcdRestoresQuorateSnapshot() throws IOException {
-        Member quorate = members.start("ours", Binaries.quorate());
+        Member quorate = members.start("quorate", Binaries.quorate());
         populate(quorate);
-        Path file = members.newDirectory("files").resolve("ours.db");
+        Path file = members.newDirectory("files").resolve("quorate.db");
         saveSnapshot(quorate, file);
         String hash = kvHash(quorate);
         String keys = etcdctl(quorate, "get", "", "--prefix");
@@ -76,7 +76,7 @@ class SnapshotIT {
                             "-w",
                             format));
         }
-        Member etcd = members.create("real", Binaries.etcd37());
+        Member etcd = members.create("etcd", Binaries.etcd37());
         restore(Binaries.etcdutl37(), file, etcd);
         etcd.start();
         assertEquals(hash, kvHash(etcd));
@@ -98,15 +98,15 @@ class SnapshotIT {
     @Tag("UT-03")
     @Tag("UT-04")
     void quorateRestoresEtcdSnapshot() throws IOException {
-        Member etcd = members.start("real", Binaries.etcd37());
+        Member etcd = members.start("etcd", Binaries.etcd37());
         populate(etcd);
-        Path file = members.newDirectory("files").resolve("real.db");
+        Path file = members.newDirectory("files").resolve("etcd.db");
         saveSnapshot(etcd, file);
         String hash = kvHash(etcd);
         String keys = etcdctl(etcd, "get", "", "--prefix");
         etcd.stop();
 
-        Member quorate = members.create("ours", Binaries.quorate());
+        Member quorate = members.create("quorate", Binaries.quorate());
         restore(Binaries.quorateEtcdutl(), file, quorate);
         assertTrue(
                 etcdutl(
@@ -134,12 +134,12 @@ class SnapshotIT {
     @Tag("UT-13")
     @Tag("SD-40")
     void databaseFileOfStoppedEtcdRestoresWithSkipHashCheck() {
-        Member etcd = members.start("real", Binaries.etcd37());
+        Member etcd = members.start("etcd", Binaries.etcd37());
         populate(etcd);
         String hash = kvHash(etcd);
         etcd.stop();
         Path file = etcd.dataDir().resolve("member/snap/db");
-        Member quorate = members.create("ours", Binaries.quorate());
+        Member quorate = members.create("quorate", Binaries.quorate());
 
         Exec.Result restoreResult = tryRestore(Binaries.quorateEtcdutl(), file, quorate);
         assertEquals(1, restoreResult.exitCode());
@@ -165,7 +165,7 @@ class SnapshotIT {
         source.stop();
         List<String> hashes = new ArrayList<>();
         List<String> responses = new ArrayList<>();
-        Member quorate = members.create("ours", Binaries.quorate());
+        Member quorate = members.create("quorate", Binaries.quorate());
         restore(
                 Binaries.quorateEtcdutl(),
                 file,
@@ -173,7 +173,7 @@ class SnapshotIT {
                 "--bump-revision",
                 "1000",
                 "--mark-compacted");
-        Member etcd = members.create("real", Binaries.etcd37());
+        Member etcd = members.create("etcd", Binaries.etcd37());
         restore(Binaries.etcdutl37(), file, etcd, "--bump-revision", "1000", "--mark-compacted");
         for (Member member : List.of(quorate, etcd)) {
             member.start();
@@ -192,11 +192,11 @@ class SnapshotIT {
     void corruptSnapshotIsRejectedWithoutCreatingDataDirectory() throws IOException {
         Member source = members.start("source", Binaries.quorate());
         populate(source);
-        Path file = source.dataDir().resolveSibling("damaged.db");
+        Path file = source.dataDir().resolveSibling("corrupted.db");
         saveSnapshot(source, file);
         source.stop();
         byte[] original = Files.readAllBytes(file);
-        Member quorate = members.create("ours", Binaries.quorate());
+        Member quorate = members.create("quorate", Binaries.quorate());
 
         byte[] corruptedBytes = original.clone();
         corruptedBytes[original.length / 2] ^= 1;
@@ -287,7 +287,7 @@ class SnapshotIT {
     void largeSnapshotRoundTripsWithSmallHeap() throws IOException {
         int megabytes = Integer.getInteger("snapshot.megabytes", 24);
         Member quorate =
-                members.create("ours", Binaries.quorate(), "--quota-backend-bytes", "8589934592")
+                members.create("quorate", Binaries.quorate(), "--quota-backend-bytes", "8589934592")
                         .withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
         quorate.start();
         try (EtcdClient client = new EtcdClient(quorate)) {
@@ -317,7 +317,7 @@ class SnapshotIT {
         quorate.stop();
 
         Member etcd =
-                members.create("real", Binaries.etcd37(), "--quota-backend-bytes", "8589934592");
+                members.create("etcd", Binaries.etcd37(), "--quota-backend-bytes", "8589934592");
         runAndPrintThroughput(
                 "etcd: restore", file, () -> restore(Binaries.etcdutl37(), file, etcd));
         etcd.start();

@@ -84,7 +84,7 @@ final class V2MigrationIT {
     @Test
     @Tag("PK-29")
     void startupErrorIncludesWorkingConversionCommand() {
-        Member member = members.createIn(etcd.directory(), "refused", Binaries.quorate());
+        Member member = members.createIn(etcd.directory(), "rejected", Binaries.quorate());
         member.launch();
         assertEquals(1, member.awaitExit());
         Matcher command = SUGGESTED_RESTORE_COMMAND.matcher(member.log());

@@ -113,8 +113,8 @@ class CustomDistributionIT {
         Files.writeString(directory.resolve("own.yml"), recipe);
         ReleaseArtifacts.sh(
                 directory,
-                PACK_COMMAND + "mkdir made; tar -xzf dist/*.tar.gz -C made --strip-components=1");
-        return directory.resolve("made");
+                PACK_COMMAND + "mkdir unpacked; tar -xzf dist/*.tar.gz -C unpacked --strip-components=1");
+        return directory.resolve("unpacked");
     }
 
     private Member startMember(Path home) {

@@ -145,7 +145,7 @@ class PluginsIT {
         Exec.Result installResult = runPluginsCommand(directory, "install", jar);
         assertTrue(installResult.stdout().endsWith("signed by CN=Acme\n"), installResult::toString);
         Path unsignedFile =
-                Files.writeString(buildDirectory.resolve("added.txt"), "by somebody else");
+                Files.writeString(buildDirectory.resolve("added.txt"), "added after signing");
         String buildDirectoryPath = buildDirectory.toString();
         StartupErrorIT.runJdkTool(
                 "jar",

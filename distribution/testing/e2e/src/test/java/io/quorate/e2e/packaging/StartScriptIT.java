@@ -74,7 +74,7 @@ final class StartScriptIT {
 
     @Test
     void programsIgnoreLocaleAndJvmVariables() throws Exception {
-        Member member = members.create("hostile", Binaries.quorate());
+        Member member = members.create("interfering-env", Binaries.quorate());
         INTERFERING_ENVIRONMENT.forEach(member::withEnv);
         member.start();
         // The shell builds the non-ASCII text, so the test does not depend on its own locale.

@@ -91,7 +91,7 @@ final class GatewayIT {
     @Tag("GT-09")
     @Tag("SD-61")
     void forwardsClientsToMember() throws Exception {
-        Member member = members.start("ours", Binaries.quorate());
+        Member member = members.start("quorate", Binaries.quorate());
         try (Gateway gateway = Gateway.start(Binaries.quorate(), member.clientPort())) {
             String endpoints = "--endpoints=127.0.0.1:" + gateway.port;
             String etcdctl = Binaries.quorateEtcdctl().toString();

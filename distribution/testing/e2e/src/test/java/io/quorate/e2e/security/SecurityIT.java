@@ -179,7 +179,7 @@ final class SecurityIT {
     }
 
     @Test
-    void simpleTokenIsNotRevivedByReplayNorAcceptedByLaggingMember() throws Exception {
+    void simpleTokenIsNotRestoredByReplayNorAcceptedByLaggingMember() throws Exception {
         Cluster cluster = new Cluster(members, Binaries.quorate());
         List<String> names = List.of("a", "b", "c");
         for (String name : names) {

@@ -51,11 +51,11 @@ final class TlsIT {
     @Tag("HT-21")
     @Tag("SD-09")
     void mutualTlsRejectsUntrustedClientsAndPeers(String transport) throws Exception {
-        Certificates trustedCa = new Certificates(members.newDirectory("ours"));
+        Certificates trustedCa = new Certificates(members.newDirectory("trusted-ca"));
         trustedCa.issue("server");
         trustedCa.issue("client");
-        Certificates untrustedCa = new Certificates(members.newDirectory("theirs"));
-        untrustedCa.issue("stranger");
+        Certificates untrustedCa = new Certificates(members.newDirectory("untrusted-ca"));
+        untrustedCa.issue("untrusted");
         String[] flags = tlsFlags(trustedCa, "server", transport);
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
@@ -81,13 +81,13 @@ final class TlsIT {
                 a,
                 "https://",
                 caFlag,
-                "--cert=" + untrustedCa.certificate("stranger"),
-                "--key=" + untrustedCa.key("stranger"));
+                "--cert=" + untrustedCa.certificate("untrusted"),
+                "--key=" + untrustedCa.key("untrusted"));
         assertClientRejected(a, "https://", "--cacert=" + untrustedCa.ca());
         assertClientRejected(a, "http://");
         a.awaitLog("rejected connection on client endpoint");
         a.awaitLog("x509: certificate signed by unknown authority");
-        a.awaitLog("the certificate is \\\"CN=stranger\\\"");
+        a.awaitLog("the certificate is \\\"CN=untrusted\\\"");
         a.awaitLog("serving client traffic securely");
 
         // A member with a certificate from another CA is rejected and cannot fetch cluster
@@ -96,7 +96,7 @@ final class TlsIT {
                 members.create(
                                 "d",
                                 Binaries.quorate(),
-                                tlsFlags(untrustedCa, "stranger", transport))
+                                tlsFlags(untrustedCa, "untrusted", transport))
                         .asClusterMember()
                         .withTls();
         untrustedMember
@@ -132,7 +132,7 @@ final class TlsIT {
     @ValueSource(strings = {"tcp", "http2"})
     @Tag("TL-20")
     void bothPeersLogWhyCertificateIsRejected(String transport) throws Exception {
-        Certificates trustedCa = new Certificates(members.newDirectory("ours"));
+        Certificates trustedCa = new Certificates(members.newDirectory("trusted-ca"));
         trustedCa.issue("good");
         trustedCa.issue("narrow", "CN=narrow", "serverAuth");
         Member a = members.create("a", Binaries.quorate(), tlsFlags(trustedCa, "good", transport));
@@ -210,8 +210,8 @@ final class TlsIT {
     @Tag("SE-104")
     @Tag("SE-106")
     void certificateCommonNameAuthenticatesUser() throws Exception {
-        Certificates trustedCa = new Certificates(members.newDirectory("ours"));
-        for (String name : List.of("server", "root", "alice", "nobody")) trustedCa.issue(name);
+        Certificates trustedCa = new Certificates(members.newDirectory("trusted-ca"));
+        for (String name : List.of("server", "root", "alice", "unknown-user")) trustedCa.issue(name);
         Path auditFile = members.newDirectory("audit").resolve("audit.log");
         List<String> flags = new ArrayList<>(List.of(tlsFlags(trustedCa, "server", "tcp")));
         flags.add("--audit-log=" + auditFile);
@@ -225,7 +225,7 @@ final class TlsIT {
         assertSucceedsAs(
                 "root", trustedCa, cluster, member, "user", "add", "alice", "--no-password");
         assertSucceedsAs("root", trustedCa, cluster, member, "user", "grant-role", "root", "root");
-        assertSucceedsAs("root", trustedCa, cluster, member, "role", "add", "hers");
+        assertSucceedsAs("root", trustedCa, cluster, member, "role", "add", "alice-role");
         assertSucceedsAs(
                 "root",
                 trustedCa,
@@ -233,14 +233,14 @@ final class TlsIT {
                 member,
                 "role",
                 "grant-permission",
-                "hers",
+                "alice-role",
                 "readwrite",
-                "hers");
-        assertSucceedsAs("root", trustedCa, cluster, member, "user", "grant-role", "alice", "hers");
-        assertSucceedsAs("nobody", trustedCa, cluster, member, "put", "before", "auth");
+                "alice-key");
+        assertSucceedsAs("root", trustedCa, cluster, member, "user", "grant-role", "alice", "alice-role");
+        assertSucceedsAs("unknown-user", trustedCa, cluster, member, "put", "before", "auth");
         assertSucceedsAs("root", trustedCa, cluster, member, "auth", "enable");
 
-        assertSucceedsAs("alice", trustedCa, cluster, member, "put", "hers", "value");
+        assertSucceedsAs("alice", trustedCa, cluster, member, "put", "alice-key", "value");
         assertEquals(
                 "value\n",
                 assertSucceedsAs(
@@ -249,16 +249,16 @@ final class TlsIT {
                                 cluster,
                                 member,
                                 "get",
-                                "hers",
+                                "alice-key",
                                 "--print-value-only")
                         .stdout());
-        assertSucceedsAs("root", trustedCa, cluster, member, "put", "roots", "value");
+        assertSucceedsAs("root", trustedCa, cluster, member, "put", "root-key", "value");
         assertDenied(
-                "permission denied", "alice", trustedCa, cluster, member, "put", "roots", "other");
+                "permission denied", "alice", trustedCa, cluster, member, "put", "root-key", "other");
         assertDenied("permission denied", "alice", trustedCa, cluster, member, "user", "list");
-        assertDenied("permission denied", "nobody", trustedCa, cluster, member, "get", "hers");
+        assertDenied("permission denied", "unknown-user", trustedCa, cluster, member, "get", "alice-key");
         assertSucceedsAs(
-                "alice", trustedCa, cluster, member, "put", "roots", "other", "--user=root:secret");
+                "alice", trustedCa, cluster, member, "put", "root-key", "other", "--user=root:secret");
         assertDenied(
                 "authentication failed",
                 "root",
@@ -266,7 +266,7 @@ final class TlsIT {
                 cluster,
                 member,
                 "put",
-                "roots",
+                "root-key",
                 "third",
                 "--user=root:wrong");
         member.stop();

@@ -170,8 +170,8 @@ final class V2DifferentialIT {
     @Tag("VE-24")
     void randomRequestsGetSameResponsesAsEtcd() throws Exception {
         System.out.println("v2 differential: -Dseed=" + seed + " -Dv2.requests=" + REQUESTS);
-        etcd = new Server(startServer("real", Binaries.etcd34(), "--enable-v2"));
-        quorate = new Server(startServer("ours", Binaries.quorate()));
+        etcd = new Server(startServer("etcd", Binaries.etcd34(), "--enable-v2"));
+        quorate = new Server(startServer("quorate", Binaries.quorate()));
         for (int i = 1; i <= REQUESTS; i++) {
             sendAndCompare(generator.next());
             if (generator.oneIn(25)) startWatchPair();

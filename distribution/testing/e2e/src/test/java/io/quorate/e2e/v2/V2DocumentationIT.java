@@ -60,11 +60,11 @@ final class V2DocumentationIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"v2-manuals", "v2-cluster"})
+    @ValueSource(strings = {"v2-examples", "v2-cluster"})
     @Tag("SD-57")
     void documentedCommandsMatchEtcd(String scriptName) {
-        Member etcd = startServer("real", Binaries.etcd34());
-        Member quorate = startServer("ours", Binaries.quorate());
+        Member etcd = startServer("etcd", Binaries.etcd34());
+        Member quorate = startServer("quorate", Binaries.quorate());
         List<Executable> checks = new ArrayList<>();
         for (SessionScript.Command command : SessionScript.read(scriptName).commands()) {
             // Run both concurrently, because some commands are slow.

@@ -36,7 +36,7 @@ final class V2KillIT {
     private static final int KEYS = 20;
 
     /** Acknowledged writes between two faults. */
-    private static final int WRITES_PER_PHASE = Integer.getInteger("v2.stage", 200);
+    private static final int WRITES_PER_PHASE = Integer.getInteger("v2.writes", 200);
 
     private static final Pattern VALUE_PATTERN = Pattern.compile("\"value\":\"([^\"]*)\"");
 

@@ -40,7 +40,7 @@ public record V2Request(String method, String target, String contentType, String
     }
 
     /**
-     * Returns whether the request asks for a sorted response. Only the first {@code sorted}
+     * Returns whether the request specifies sorting. Only the first {@code sorted}
      * parameter counts.
      */
     boolean requestsSortedResponse() {

@@ -96,7 +96,7 @@ final class V2RequestGenerator {
         return random.nextBoolean() ? path : path + "/" + pick(NAMES);
     }
 
-    /** Returns a {@code randomWaitIndex}: none, one in the past, or one in the future. */
+    /** Returns a {@code waitIndex}: none, one in the past, or one in the future. */
     long randomWaitIndex(long lastIndex) {
         return switch (random.nextInt(4)) {
             case 0 -> Math.max(1, lastIndex - random.nextInt(1100));

@@ -49,8 +49,8 @@ final class WatchDifferentialIT {
         String[] flags = {
             "--initial-advertise-peer-urls=" + PEER_URL, "--initial-cluster=m1=" + PEER_URL
         };
-        clients.add(new EtcdClient(members.start("real", Binaries.etcd37(), flags)));
-        clients.add(new EtcdClient(members.start("ours", Binaries.quorate(), flags)));
+        clients.add(new EtcdClient(members.start("etcd", Binaries.etcd37(), flags)));
+        clients.add(new EtcdClient(members.start("quorate", Binaries.quorate(), flags)));
     }
 
     @AfterEach

@@ -52,7 +52,7 @@ final class WatchKillIT {
     void watchesResumedAfterKillReceiveCompleteHistory() throws Exception {
         long seed = Long.getLong("seed", new Random().nextLong());
         Random random = new Random(seed);
-        Member member = members.start("ours", Binaries.quorate());
+        Member member = members.start("quorate", Binaries.quorate());
         List<ReconnectingWatcher> watchers = new ArrayList<>();
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < WATCHERS; i++) {

@@ -89,7 +89,7 @@ final class WatchStressIT {
         Random random = new Random(seed);
         Member member =
                 members.create(
-                                "ours",
+                                "quorate",
                                 Binaries.quorate(),
                                 Member.LONG_TIMEOUT_FLAG,
                                 "--snapshot-count=1000",
@@ -107,7 +107,7 @@ final class WatchStressIT {
                 member.start();
             }
             // Fast watchers must receive everything while the slow ones are stalled.
-            long lastRevision = writeMarker(member, "life/" + incarnation);
+            long lastRevision = writeMarker(member, "incarnation/" + incarnation);
             for (ResumingWatcher watcher : fastWatchers) {
                 awaitRevision(watcher, lastRevision, member);
             }
@@ -286,7 +286,7 @@ final class WatchStressIT {
     @Test
     @Tag("T9")
     void deletionAtCompactRevisionIsDeliveredAfterRestart() {
-        Member member = members.start("ours", Binaries.quorate());
+        Member member = members.start("quorate", Binaries.quorate());
         long deleteRevision;
         try (EtcdClient client = new EtcdClient(member)) {
             client.kvBlocking.put(putRequest("k", "1"));
@@ -337,7 +337,7 @@ final class WatchStressIT {
     @Tag("ME-31")
     void manyWatchersFitInSmallHeapAndReceiveTheirEvents() throws Exception {
         Member member =
-                members.create("ours", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
+                members.create("quorate", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
         member.start();
         int streamCount = 10;
         try (EtcdClient client = new EtcdClient(member)) {
@@ -381,7 +381,7 @@ final class WatchStressIT {
     @Test
     @Tag("T29")
     void disconnectedClientsLeakNoSocketsOrThreads() throws Exception {
-        Member member = members.start("ours", Binaries.quorate());
+        Member member = members.start("quorate", Binaries.quorate());
         try (EtcdClient client = new EtcdClient(member)) {
             client.kvBlocking.put(putRequest("k", "1"));
         }
@@ -411,7 +411,7 @@ final class WatchStressIT {
                         .start(
                                 new ResumingWatcher(
                                         member,
-                                        new Spec("gone", "k", "l", 1, true, true, true, false),
+                                        new Spec("disconnecting", "k", "l", 1, true, true, true, false),
                                         new Gate()));
         Cluster.await(
                 () -> member.metric("etcd_debugging_mvcc_watch_stream_total") >= streamCount,
