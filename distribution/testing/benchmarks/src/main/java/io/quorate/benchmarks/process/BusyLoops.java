@@ -7,7 +7,9 @@ public final class BusyLoops implements AutoCloseable {
     private volatile boolean closed;
 
     public BusyLoops(int count) {
-        for (int i = 0; i < count; i++) Thread.ofPlatform().daemon().name("busy-loop").start(this::spin);
+        for (int i = 0; i < count; i++) {
+            Thread.ofPlatform().daemon().name("busy-loop").start(this::spin);
+        }
     }
 
     private void spin() {

@@ -95,7 +95,9 @@ public record ResultFile(
         });
         List<Row> rows = asList(file.get("results")).stream().map(ResultFile::parseRow).toList();
         List<LatencyDistribution> distributions =
-                asList(file.get("latency_distributions")).stream().map(ResultFile::parseDistribution).toList();
+                asList(file.get("latency_distributions")).stream()
+                        .map(ResultFile::parseDistribution)
+                        .toList();
         List<TimeSeries> timeSeries =
                 asList(file.getOrDefault("time_series", List.of())).stream()
                         .map(ResultFile::parseTimeSeries)

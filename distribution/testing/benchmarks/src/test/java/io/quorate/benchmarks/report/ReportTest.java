@@ -35,7 +35,7 @@ final class ReportTest {
         report.add("quorate", "range", "", Report.Metric.LOG_SYNCS, 1);
         report.add("etcd", "range", "", Report.Metric.LOG_SYNCS, 0);
         assertTrue(report.toTextTable().contains("log fsyncs/request"));
-        assertTrue(!report.json(Map.of()).contains("ratio"), report.json(Map.of()));
+        assertTrue(!report.json(Map.of()).contains("\"ratio\""), report.json(Map.of()));
     }
 
     @Test

@@ -24,7 +24,8 @@ final class ResultFileTest {
     private static ResultFile sampleResults(String name) {
         Report report = new Report(List.of("quorate", "etcd"));
         for (int round = 1; round <= 2; round++) {
-            report.add("quorate", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 2_000 * round);
+            report.add(
+                    "quorate", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 2_000 * round);
             report.add("etcd", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, 1_000);
             report.add("quorate", "a < b & c", "", Report.Metric.RSS, 30);
             report.add("etcd", "a < b & c", "", Report.Metric.RSS, 10);

@@ -46,7 +46,8 @@ final class ErrorMessageIT {
                     Status.CANCELLED.withDescription("etcdserver: watch canceled"),
                     Status.CANCELLED.withDescription("etcdserver: request canceled"),
                     Status.FAILED_PRECONDITION.withDescription("etcdserver: permission not given"),
-                    Status.FAILED_PRECONDITION.withDescription("etcdserver: error from a later release"),
+                    Status.FAILED_PRECONDITION.withDescription(
+                            "etcdserver: error from a later release"),
                     Status.UNKNOWN.withDescription("auth: whatever"),
                     Status.PERMISSION_DENIED.withDescription("go away"),
                     Status.DATA_LOSS);

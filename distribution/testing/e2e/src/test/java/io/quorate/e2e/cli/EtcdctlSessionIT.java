@@ -190,7 +190,8 @@ final class EtcdctlSessionIT {
                     Pairing reference =
                             new Pairing(new EtcdctlRunner("3.7", Binaries.etcdctl37()), "etcd");
                     Pairing againstEtcd = new Pairing(quorateRunner, "etcd-for-quorate-etcdctl");
-                    Pairing againstQuorate = new Pairing(quorateRunner, "quorate-for-quorate-etcdctl");
+                    Pairing againstQuorate =
+                            new Pairing(quorateRunner, "quorate-for-quorate-etcdctl");
                     if (ALL_FORMATS) yield List.of(reference, againstEtcd, againstQuorate);
                     boolean even = SESSIONS.indexOf(session.name()) % 2 == 0;
                     yield List.of(reference, even ? againstQuorate : againstEtcd);

@@ -96,7 +96,8 @@ final class EtcdctlWatchIT {
     private static void assertSameOutput(String version, String format, List<String> command)
             throws Exception {
         Path referenceBinary = version.equals("3.4") ? Binaries.etcdctl34() : Binaries.etcdctl37();
-        Path binaryUnderTest = version.equals("quorate") ? Binaries.quorateEtcdctl() : referenceBinary;
+        Path binaryUnderTest =
+                version.equals("quorate") ? Binaries.quorateEtcdctl() : referenceBinary;
         assertEquals(
                 captureWatchOutput(referenceBinary, version, format, command, etcd, etcdClient),
                 captureWatchOutput(

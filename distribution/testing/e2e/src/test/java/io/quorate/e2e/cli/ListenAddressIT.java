@@ -165,7 +165,8 @@ final class ListenAddressIT {
             }
             for (Path etcdctlBinary : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
                 for (List<String> identityFlags : List.of(aliceFlags, rootFlags)) {
-                    for (String commandLine : List.of("put allowed v", "put denied v", "get allowed")) {
+                    for (String commandLine :
+                            List.of("put allowed v", "put denied v", "get allowed")) {
                         Exec.Result result =
                                 runEtcdctl(etcdctlBinary, identityFlags, commandLine.split(" "));
                         output.append(result.exitCode()).append(result.stdout());

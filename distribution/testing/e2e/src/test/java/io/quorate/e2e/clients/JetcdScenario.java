@@ -53,7 +53,8 @@ public final class JetcdScenario {
      */
     static void assertTranscript(Members members, String expected, Steps steps, String... flags)
             throws Exception {
-        assertEquals(expected, run(members, "quorate", Binaries.quorate(), steps, flags), "quorate");
+        assertEquals(
+                expected, run(members, "quorate", Binaries.quorate(), steps, flags), "quorate");
         assertEquals(expected, run(members, "etcd", Binaries.etcd37(), steps, flags), "etcd");
     }
 

@@ -29,8 +29,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tests that a Quorate member and an upstream etcd member compute the same cluster ID from the peer URLs and
- * the token, whether Quorate or etcd hosts the discovery service.
+ * Tests that a Quorate member and an upstream etcd member compute the same cluster ID from the peer
+ * URLs and the token, whether Quorate or etcd hosts the discovery service.
  */
 @Timeout(300)
 final class DiscoveryIT {

@@ -51,7 +51,8 @@ public final class Binaries {
 
     /** Returns the reference server, etcd 3.7. */
     public static Path etcd37() {
-        return findReferenceProgram("etcd 3.7", "reference.etcd", "ETCD37", cachedEtcd37Binary("etcd"));
+        return findReferenceProgram(
+                "etcd 3.7", "reference.etcd", "ETCD37", cachedEtcd37Binary("etcd"));
     }
 
     /** Returns the etcdctl of etcd 3.7. */
@@ -73,7 +74,8 @@ public final class Binaries {
 
     /** Returns etcd 3.4, the oldest release whose clients are supported. */
     public static Path etcd34() {
-        return findReferenceProgram("etcd 3.4", "reference.etcd34", "ETCD34", Path.of("/usr/bin/etcd"));
+        return findReferenceProgram(
+                "etcd 3.4", "reference.etcd34", "ETCD34", Path.of("/usr/bin/etcd"));
     }
 
     /** Returns the etcdctl of etcd 3.4, as packaged by Debian. */

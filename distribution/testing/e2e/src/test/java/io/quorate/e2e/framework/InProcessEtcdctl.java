@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Runs Quorate's etcdctl inside the test JVM, which saves one JVM start for each command of a session.
- * {@code -Detcdctl.process=true} runs every command through {@code bin/etcdctl} instead.
+ * Runs Quorate's etcdctl inside the test JVM, which saves one JVM start for each command of a
+ * session. {@code -Detcdctl.process=true} runs every command through {@code bin/etcdctl} instead.
  */
 public final class InProcessEtcdctl {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -83,7 +83,8 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
     public void afterEach(ExtensionContext context) {
         if (context.getExecutionException().isPresent()) {
             failed = true;
-            // Classes that share servers compare outputs, and the logs would obscure the difference.
+            // Classes that share servers compare outputs, and the logs would obscure the
+            // difference.
             if (scope == Scope.TEST) {
                 members.forEach(member -> System.err.println(member.diagnostics()));
             }

@@ -221,9 +221,14 @@ final class ConsoleIT {
                 .click("New key…")
                 .type("[name=key]", "/app/motd")
                 .type("[name=value]", "first");
-        browser.click("Create").awaitText(".value", "first").click("Edit").type("textarea", "local edit");
+        browser.click("Create")
+                .awaitText(".value", "first")
+                .click("Edit")
+                .type("textarea", "local edit");
         jsonClient.put("/app/motd", "remote edit");
-        browser.click("Save").awaitText("nothing was written").awaitText("form .removed", "remote edit");
+        browser.click("Save")
+                .awaitText("nothing was written")
+                .awaitText("form .removed", "remote edit");
         assertEquals(Optional.of("remote edit"), jsonClient.get("/app/motd"));
 
         browser.click("Overwrite").awaitText(".value", "local edit");

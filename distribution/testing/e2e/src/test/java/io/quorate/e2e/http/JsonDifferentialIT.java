@@ -82,7 +82,8 @@ final class JsonDifferentialIT {
      */
     private static List<String> requestLines() throws IOException {
         List<String> requestLines = new ArrayList<>();
-        try (InputStream file = JsonDifferentialIT.class.getResourceAsStream("/json/requests.txt")) {
+        try (InputStream file =
+                JsonDifferentialIT.class.getResourceAsStream("/json/requests.txt")) {
             String text = new String(file.readAllBytes(), StandardCharsets.UTF_8);
             text.lines().filter(line -> !line.startsWith("#")).forEach(requestLines::add);
         }

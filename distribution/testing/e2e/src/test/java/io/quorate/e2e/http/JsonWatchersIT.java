@@ -253,7 +253,8 @@ final class JsonWatchersIT {
     @Tag("GW-07")
     void stalledOrResetClientsDoNotAffectOthers() throws Exception {
         Member member =
-                members.create("quorate", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
+                members.create("quorate", Binaries.quorate())
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xmx320m");
         member.start();
         String largePutJson = "{\"key\":\"dy8x\",\"value\":\"" + "A".repeat(LARGE_BYTES) + "\"}";
         long rssBefore = member.residentBytes();

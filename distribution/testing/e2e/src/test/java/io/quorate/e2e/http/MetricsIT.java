@@ -103,7 +103,8 @@ final class MetricsIT {
                 PrometheusText.parse(scrapeAfterWorkload(members.start("etcd", Binaries.etcd37())))
                         .families();
         Map<String, Family> quorate =
-                PrometheusText.parse(scrapeAfterWorkload(members.start("quorate", Binaries.quorate())))
+                PrometheusText.parse(
+                                scrapeAfterWorkload(members.start("quorate", Binaries.quorate())))
                         .families();
         Set<String> expected = new TreeSet<>(etcd.keySet());
         expected.removeAll(ETCD_ONLY_METRICS);

@@ -39,8 +39,8 @@ import java.util.regex.Pattern;
  * Runs random requests against a cluster of etcd and Quorate members. Each round kills, pauses or
  * partitions one member with requests in flight, after which all members must have the same state.
  *
- * <p>{@code -Dmixed.seconds=N} adds random rounds for that long, {@code -Dreference.etcd=FILE} selects
- * another etcd release, and {@code -Dseed=N} repeats the faults and requests.
+ * <p>{@code -Dmixed.seconds=N} adds random rounds for that long, {@code -Dreference.etcd=FILE}
+ * selects another etcd release, and {@code -Dseed=N} repeats the faults and requests.
  */
 @Tag("slow")
 final class MixedClusterSoakIT {

@@ -113,7 +113,9 @@ class CustomDistributionIT {
         Files.writeString(directory.resolve("own.yml"), recipe);
         ReleaseArtifacts.sh(
                 directory,
-                PACK_COMMAND + "mkdir unpacked; tar -xzf dist/*.tar.gz -C unpacked --strip-components=1");
+                PACK_COMMAND
+                        + "mkdir unpacked; tar -xzf dist/*.tar.gz -C unpacked"
+                        + " --strip-components=1");
         return directory.resolve("unpacked");
     }
 

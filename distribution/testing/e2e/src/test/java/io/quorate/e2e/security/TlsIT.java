@@ -211,7 +211,9 @@ final class TlsIT {
     @Tag("SE-106")
     void certificateCommonNameAuthenticatesUser() throws Exception {
         Certificates trustedCa = new Certificates(members.newDirectory("trusted-ca"));
-        for (String name : List.of("server", "root", "alice", "unknown-user")) trustedCa.issue(name);
+        for (String name : List.of("server", "root", "alice", "unknown-user")) {
+            trustedCa.issue(name);
+        }
         Path auditFile = members.newDirectory("audit").resolve("audit.log");
         List<String> flags = new ArrayList<>(List.of(tlsFlags(trustedCa, "server", "tcp")));
         flags.add("--audit-log=" + auditFile);
@@ -236,7 +238,8 @@ final class TlsIT {
                 "alice-role",
                 "readwrite",
                 "alice-key");
-        assertSucceedsAs("root", trustedCa, cluster, member, "user", "grant-role", "alice", "alice-role");
+        assertSucceedsAs(
+                "root", trustedCa, cluster, member, "user", "grant-role", "alice", "alice-role");
         assertSucceedsAs("unknown-user", trustedCa, cluster, member, "put", "before", "auth");
         assertSucceedsAs("root", trustedCa, cluster, member, "auth", "enable");
 
@@ -254,11 +257,32 @@ final class TlsIT {
                         .stdout());
         assertSucceedsAs("root", trustedCa, cluster, member, "put", "root-key", "value");
         assertDenied(
-                "permission denied", "alice", trustedCa, cluster, member, "put", "root-key", "other");
+                "permission denied",
+                "alice",
+                trustedCa,
+                cluster,
+                member,
+                "put",
+                "root-key",
+                "other");
         assertDenied("permission denied", "alice", trustedCa, cluster, member, "user", "list");
-        assertDenied("permission denied", "unknown-user", trustedCa, cluster, member, "get", "alice-key");
+        assertDenied(
+                "permission denied",
+                "unknown-user",
+                trustedCa,
+                cluster,
+                member,
+                "get",
+                "alice-key");
         assertSucceedsAs(
-                "alice", trustedCa, cluster, member, "put", "root-key", "other", "--user=root:secret");
+                "alice",
+                trustedCa,
+                cluster,
+                member,
+                "put",
+                "root-key",
+                "other",
+                "--user=root:secret");
         assertDenied(
                 "authentication failed",
                 "root",

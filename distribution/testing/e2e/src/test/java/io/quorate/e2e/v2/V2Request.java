@@ -40,8 +40,8 @@ public record V2Request(String method, String target, String contentType, String
     }
 
     /**
-     * Returns whether the request specifies sorting. Only the first {@code sorted}
-     * parameter counts.
+     * Returns whether the request specifies sorting. Only the first {@code sorted} parameter
+     * counts.
      */
     boolean requestsSortedResponse() {
         int first = target.indexOf("sorted=");

@@ -337,7 +337,8 @@ final class WatchStressIT {
     @Tag("ME-31")
     void manyWatchersFitInSmallHeapAndReceiveTheirEvents() throws Exception {
         Member member =
-                members.create("quorate", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
+                members.create("quorate", Binaries.quorate())
+                        .withEnv("QUORATE_JAVA_OPTS", "-Xmx256m");
         member.start();
         int streamCount = 10;
         try (EtcdClient client = new EtcdClient(member)) {
@@ -411,7 +412,15 @@ final class WatchStressIT {
                         .start(
                                 new ResumingWatcher(
                                         member,
-                                        new Spec("disconnecting", "k", "l", 1, true, true, true, false),
+                                        new Spec(
+                                                "disconnecting",
+                                                "k",
+                                                "l",
+                                                1,
+                                                true,
+                                                true,
+                                                true,
+                                                false),
                                         new Gate()));
         Cluster.await(
                 () -> member.metric("etcd_debugging_mvcc_watch_stream_total") >= streamCount,
