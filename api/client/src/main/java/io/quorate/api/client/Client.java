@@ -403,6 +403,9 @@ public final class Client implements AutoCloseable {
             metadata.put(REQUIRE_LEADER_KEY, "true");
         }
         if (config.credentials().isEmpty()) {
+            if (config.authToken().isPresent()) {
+ metadata.put(TOKEN_KEY, config.authToken().get().value());
+}
             return CompletableFuture.completedFuture(metadata);
         }
         Optional<String> cachedToken = token;

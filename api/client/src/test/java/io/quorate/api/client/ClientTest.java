@@ -278,6 +278,20 @@ final class ClientTest {
     }
 
     @Test
+    void fixedTokenIsSentAndNeverRenewed() throws IOException {
+        cluster.requiredToken.set(Optional.of("secret"));
+        ClientConfig config =
+                ClientConfig.of(cluster.startMember().endpoint()).withAuthToken("secret");
+        Client client = newClient(config);
+        client.kv().put("a", "1");
+        cluster.requiredToken.set(Optional.of("another"));
+        assertEquals(Status.Code.UNAUTHENTICATED, failureCodeOf(() -> client.kv().get("a")));
+        assertEquals(0, cluster.authenticateCount.get());
+        assertFalse(config.toString().contains("secret"), config::toString);
+        assertThrows(IllegalArgumentException.class, () -> config.withCredentials("root", "pw"));
+    }
+
+    @Test
     void wrongPasswordFailsWithServerStatus() throws IOException {
         cluster.requiredToken.set(Optional.of("none yet"));
         Client client =

@@ -192,6 +192,12 @@ final class EtcdctlTest {
     }
 
     @Test
+    void tokenWithControlCharacterIsRejected() {
+        assertEquals(128, run(Map.of(), "", List.of("get", "a", "--auth-jwt-token=a\n")));
+        assertTrue(err().startsWith("Error: invalid --auth-jwt-token: "), err());
+    }
+
+    @Test
     @Tag("CT-59")
     void versionPrintsEmulatedEtcdVersion() {
         assertEquals(0, run("version"));

@@ -18,6 +18,8 @@ import java.util.function.Consumer;
  *     https} uses the default trust roots
  * @param credentials the user name and password, which are exchanged for an auth token before the
  *     first request
+ * @param authToken a token that was obtained elsewhere, such as a JWT. It is sent with every
+ *     request and never renewed. Mutually exclusive with {@code credentials}
  * @param connectTimeout the timeout for connecting to one endpoint: name resolution, TCP connect
  *     and TLS handshake
  * @param callTimeout the timeout of each unary RPC, including its retries; zero for none
@@ -41,6 +43,7 @@ public record ClientConfig(
         List<String> endpoints,
         Optional<ClientTlsConfig> tls,
         Optional<Credentials> credentials,
+        Optional<AuthToken> authToken,
         Duration connectTimeout,
         Duration callTimeout,
         Duration keepAliveInterval,
@@ -71,12 +74,34 @@ public record ClientConfig(
         }
     }
 
+    /**
+     * An auth token. {@link #toString} omits the value.
+     *
+     * @param value one or more printable ASCII characters, as gRPC metadata requires
+     */
+    public record AuthToken(String value) {
+        public AuthToken {
+            if (!value.matches("[ -~]+")) {
+                throw new IllegalArgumentException(
+                        "the auth token must consist of printable ASCII characters");
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "AuthToken[redacted]";
+        }
+    }
+
     public ClientConfig {
         // Ignores blank entries, because lists built by scripts often have a trailing comma.
         endpoints = endpoints.stream().filter(endpoint -> !endpoint.isBlank()).toList();
         Objects.requireNonNull(tls, "tls");
         Objects.requireNonNull(credentials, "credentials");
         Objects.requireNonNull(threadFactory, "threadFactory");
+        if (authToken.isPresent() && credentials.isPresent()) {
+            throw new IllegalArgumentException("credentials and authToken are mutually exclusive");
+        }
         if (endpoints.isEmpty()) {
             throw new IllegalArgumentException("no endpoints");
         }
@@ -109,6 +134,7 @@ public record ClientConfig(
                 List.of(endpoints),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Duration.ofSeconds(5),
                 Duration.ZERO,
                 Duration.ZERO,
@@ -136,6 +162,15 @@ public record ClientConfig(
     public ClientConfig withCredentials(String user, String password) {
         return copyWith(
                 builder -> builder.credentials = Optional.of(new Credentials(user, password)));
+    }
+
+    /**
+     * Returns a copy with the given {@link #authToken}.
+     *
+     * @throws IllegalArgumentException if the token is malformed, or credentials are set
+     */
+    public ClientConfig withAuthToken(String token) {
+        return copyWith(builder -> builder.authToken = Optional.of(new AuthToken(token)));
     }
 
     /** Returns a copy with the given {@link #connectTimeout} and {@link #callTimeout}. */
@@ -196,6 +231,7 @@ public record ClientConfig(
         private List<String> endpoints;
         private Optional<ClientTlsConfig> tls;
         private Optional<Credentials> credentials;
+        private Optional<AuthToken> authToken;
         private Duration connectTimeout;
         private Duration callTimeout;
         private Duration keepAliveInterval;
@@ -212,6 +248,7 @@ public record ClientConfig(
             endpoints = config.endpoints;
             tls = config.tls;
             credentials = config.credentials;
+            authToken = config.authToken;
             connectTimeout = config.connectTimeout;
             callTimeout = config.callTimeout;
             keepAliveInterval = config.keepAliveInterval;
@@ -230,6 +267,7 @@ public record ClientConfig(
                     endpoints,
                     tls,
                     credentials,
+                    authToken,
                     connectTimeout,
                     callTimeout,
                     keepAliveInterval,

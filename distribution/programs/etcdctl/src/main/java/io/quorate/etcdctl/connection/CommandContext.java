@@ -164,8 +164,10 @@ public final class CommandContext {
     private static ClientConfig config(FlagValues flags, Terminal terminal) {
         List<String> endpoints = endpoints(flags, terminal);
         TlsOptions tlsOptions = TlsOptions.of(flags);
+        // As in etcd, a token takes precedence over --user and --password.
+        String token = flags.getString("auth-jwt-token");
         Optional<ClientConfig.Credentials> credentials =
-                CredentialPrompt.resolve(
+                !token.isEmpty() ? Optional.empty() : CredentialPrompt.resolve(
                         flags.getString("user"),
                         flags.getString("password"),
                         "Password: ",
@@ -182,6 +184,11 @@ public final class CommandContext {
                                 limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
                         .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
                         .withThreadFactory(ClientThreads::create);
+        try {
+            if (!token.isEmpty()) config = config.withAuthToken(token);
+        } catch (IllegalArgumentException e) {
+            throw ExitException.badArguments("invalid --auth-jwt-token: " + e.getMessage());
+        }
         return withConnectionOptions(config, endpoints, tlsOptions, credentials);
     }
 

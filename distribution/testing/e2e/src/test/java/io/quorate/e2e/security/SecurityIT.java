@@ -1,5 +1,7 @@
 package io.quorate.e2e.security;
 
+import io.quorate.e2e.framework.Exec;
+import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -97,6 +99,26 @@ final class SecurityIT {
     @AfterEach
     void closeResources() throws Exception {
         for (AutoCloseable resource : resources.reversed()) resource.close();
+    }
+
+    @Test
+    void etcdctlAuthenticatesWithGivenJwtInsteadOfUser() throws Exception {
+        Path key = Files.writeString(members.newDirectory("keys").resolve("key"), "k".repeat(32));
+        Member member =
+                members.start("m", Binaries.quorate(), "--bcrypt-cost=4",
+                        "--auth-token=jwt,sign-method=HS256,ttl=1h,priv-key=" + key);
+        enableAuth(member);
+        String token = login(member, "root", "pw");
+
+        for (Path etcdctl : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
+            List<String> command = List.of(etcdctl.toString(), "--endpoints=" + member.endpoint(),
+                    "--command-timeout=60s", "--dial-timeout=60s", "--user=nobody", "put", "k", "v");
+            Exec.Result accepted = Exec.run(command, Map.of("ETCDCTL_AUTH_JWT_TOKEN", token), "");
+            assertEquals("OK\n", accepted.stdout(), accepted::toString);
+            Exec.Result rejected = Exec.run(command, Map.of("ETCDCTL_AUTH_JWT_TOKEN", "x"), "");
+            assertEquals(1, rejected.exitCode(), rejected::toString);
+            assertContains("Error: etcdserver: invalid auth token", rejected.stderr(), etcdctl.toString());
+        }
     }
 
     @Test
