@@ -41,6 +41,16 @@ public interface HttpResponseWriter {
     void end();
 
     /**
+     * Abandons a streaming response that cannot be completed. Queued output is discarded, and the
+     * client receives RST_STREAM with INTERNAL_ERROR.
+     *
+     * @throws UnsupportedOperationException if the response is not sent on an HTTP/2 stream
+     */
+    default void resetStream() {
+        throw new UnsupportedOperationException("not an HTTP/2 stream");
+    }
+
+    /**
      * Returns whether the client is keeping up with the output. A result of false is followed by
      * one call to {@link HttpRequestListener#onWritable}.
      */

@@ -1,5 +1,11 @@
 package io.quorate.api.http.server;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import java.io.OutputStream;
+import java.io.DataInputStream;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -100,6 +106,47 @@ final class HttpListenerTest {
                 if (request == 0) write(slowClient, "GET / HTTP/1.1\r\nHost: x\r\n");
                 assertEquals("HTTP/1.1 200 OK\r\n", readStatusLine(fastClient));
             }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    @Timeout(60)
+    void http2StreamIsResetOnlyIfTheResponseIsIncomplete(boolean fails, boolean chunked) throws Exception {
+        HttpRouting.Builder routing = HttpRouting.builder().get("/", (ignored, response) -> {
+            if (!chunked) response.contentLength(2);
+            OutputStream body = response.outputStream();
+            body.write('o');
+            body.flush();
+            if (fails) throw new IllegalStateException("injected failure");
+            body.write('k');
+            body.close();
+        });
+        List<GrpcEndpoint> endpoints = new ArrayList<>();
+        try (HttpListener listener = HttpListener.start(MemberUrl.parse("http://127.0.0.1:0"), routing, Optional.empty(), false,
+                config -> endpoints.add(GrpcEndpoint.install(config, List.of(), Optional.of(HttpHandler.NONE), GrpcServerSettings.DEFAULTS, TrafficListener.NONE)));
+                Socket client = new Socket("127.0.0.1", listener.boundUrl().port())) {
+            client.setSoTimeout(50_000);
+            write(client, Http2ConnectionSelector.PREFACE + "\0\0\0\4\0\0\0\0\0");
+            // HEADERS with END_STREAM on stream 1: GET, http, path "/", authority "a".
+            client.getOutputStream().write(HexFormat.of().parseHex("000006010500000001828684010161"));
+
+            assertEquals(fails ? "RST_STREAM 2" : "END_STREAM", readUntilStreamCloses(client));
+        } finally {
+            endpoints.forEach(GrpcEndpoint::close);
+        }
+    }
+
+    /** Reads HTTP/2 frames, and returns how the server closed the stream. */
+    private static String readUntilStreamCloses(Socket socket) throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        while (true) {
+            int lengthAndType = in.readInt();
+            int flags = in.readUnsignedByte();
+            int streamId = in.readInt();
+            if ((lengthAndType & 255) == 3) return "RST_STREAM " + in.readInt();
+            if (streamId != 0 && (flags & 1) != 0) return "END_STREAM";
+            in.skipNBytes(lengthAndType >>> 8);
         }
     }
 

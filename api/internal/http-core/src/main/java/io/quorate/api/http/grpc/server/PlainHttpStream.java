@@ -303,6 +303,14 @@ final class PlainHttpStream
     }
 
     @Override
+    public void resetStream() {
+        if (connection.writer().abort(outboundStream, Http2ErrorCode.INTERNAL_ERROR)) {
+            onFinished();
+            connection.writer().flush();
+        }
+    }
+
+    @Override
     public boolean isReady() {
         return connection.writer().isReady(outboundStream);
     }

@@ -67,11 +67,11 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
         cancelled = true;
     }
 
-    /** Ends the response after Helidon has finished writing. */
+    /** Ends the response after Helidon has finished writing, or resets it if it is incomplete. */
     void finish() {
         switch (state) {
             case HEAD -> response.send(INTERNAL_ERROR, new byte[0]);
-            case BODY, CHUNK_SIZE, CHUNK, CHUNK_END -> response.end();
+            case BODY, CHUNK_SIZE, CHUNK, CHUNK_END -> response.resetStream();
             case DONE -> {
                 // Already complete.
             }
@@ -163,7 +163,8 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
             }
         }
         response.begin(new ResponseHead(status, HeaderFields.of(fields.toArray(String[]::new))));
-        if (headOnly || !chunked && remainingBytes == 0) {
+        // These statuses never have a body, regardless of the headers (RFC 9112 §6.3).
+        if (headOnly || status == 204 || status == 304 || !chunked && remainingBytes == 0) {
             return endResponse();
         }
         state = chunked ? State.CHUNK_SIZE : State.BODY;
