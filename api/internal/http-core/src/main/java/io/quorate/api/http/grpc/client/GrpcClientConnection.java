@@ -1,5 +1,6 @@
 package io.quorate.api.http.grpc.client;
 
+import io.quorate.api.http.http2.ConnectionReceiveWindow;
 import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
 
 import io.grpc.CallOptions;
@@ -70,7 +71,6 @@ public final class GrpcClientConnection extends Channel {
         default void onClosed(Status reason) {}
     }
 
-    private static final int WINDOW_UPDATE_DIVISOR = 4;
     private static final int HEADER_TABLE_BYTES = 4096;
     private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;
 
@@ -86,6 +86,7 @@ public final class GrpcClientConnection extends Channel {
     private final Http2FrameReader frameReader;
     private final HpackDecoder hpackDecoder;
     private final HeaderBlockAssembler headerAssembler;
+    private final ConnectionReceiveWindow receiveWindow;
     private final ReassemblyBudget reassemblyBudget = new ReassemblyBudget(Long.MAX_VALUE);
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final ConcurrentHashMap<Integer, GrpcClientCall<?, ?>> callsByStreamId =
@@ -109,8 +110,6 @@ public final class GrpcClientConnection extends Channel {
     private volatile @Nullable Thread readerThread;
 
     private boolean settingsSeen;
-    private int receiveWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
-    private int unacknowledgedBytes;
 
     /**
      * Creates a connection. Nothing is written before the first call or {@link #flush}.
@@ -155,7 +154,8 @@ public final class GrpcClientConnection extends Channel {
         this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
         this.headerAssembler =
                 new HeaderBlockAssembler(
-                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES, this::onHeaderBlock);
+        this.receiveWindow = new ConnectionReceiveWindow(writer, settings.connectionWindowBytes());
         this.lastReadNanos = ticker.nanoTime();
         this.keepAlive =
                 new KeepAliveManager(
@@ -172,11 +172,7 @@ public final class GrpcClientConnection extends Channel {
                         settings.streamWindowBytes(),
                         Http2Frames.SETTING_MAX_HEADER_LIST_SIZE,
                         settings.maxHeaderListBytes()));
-        int windowIncrement = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
-        if (windowIncrement > 0) {
-            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, windowIncrement));
-            receiveWindow += windowIncrement;
-        }
+        receiveWindow.open();
         keepAlive.start();
     }
 
@@ -264,17 +260,14 @@ public final class GrpcClientConnection extends Channel {
     private boolean onFrame(
             int type, int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (headerAssembler.isInProgress()
-                && (type != Http2Frames.CONTINUATION || streamId != headerAssembler.streamId())) {
-            throw protocolError("header block interrupted by another frame");
-        }
+        headerAssembler.checkFrameOrder(type, streamId);
         if (!settingsSeen && type != Http2Frames.SETTINGS) {
             throw protocolError("the first frame is not SETTINGS");
         }
         switch (type) {
             case Http2Frames.DATA -> onData(flags, streamId, payload, offset, length);
             case Http2Frames.HEADERS -> onHeaders(flags, streamId, payload, offset, length);
-            case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
+            case Http2Frames.CONTINUATION -> headerAssembler.onContinuation(flags, payload, offset, length);
             case Http2Frames.RST_STREAM -> onRstStream(streamId, payload, offset, length);
             case Http2Frames.SETTINGS -> onSettings(flags, streamId, payload, offset, length);
             case Http2Frames.PUSH_PROMISE ->
@@ -294,7 +287,7 @@ public final class GrpcClientConnection extends Channel {
         if (streamId == 0) {
             throw protocolError("DATA on stream 0");
         }
-        consumeConnectionWindow(length);
+        receiveWindow.consume(length);
         int start = Http2FrameValidator.dataStart(flags, offset);
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         GrpcClientCall<?, ?> call = callsByStreamId.get(streamId);
@@ -306,20 +299,6 @@ public final class GrpcClientConnection extends Channel {
         }
     }
 
-    private void consumeConnectionWindow(int length) throws Http2ConnectionException {
-        receiveWindow -= length;
-        if (receiveWindow < 0) {
-            throw new Http2ConnectionException(
-                    Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA exceeds the connection window");
-        }
-        unacknowledgedBytes += length;
-        if (unacknowledgedBytes >= settings.connectionWindowBytes() / WINDOW_UPDATE_DIVISOR) {
-            writer.queueControlFrame(Http2Frames.windowUpdate(0, unacknowledgedBytes));
-            receiveWindow += unacknowledgedBytes;
-            unacknowledgedBytes = 0;
-        }
-    }
-
     private void onHeaders(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (streamId == 0) {
@@ -327,28 +306,7 @@ public final class GrpcClientConnection extends Channel {
         }
         int start = Http2FrameValidator.fragmentStart(flags, offset);
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
-        boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
-        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            onHeaderBlock(streamId, endStream, payload, start, end - start);
-        } else {
-            headerAssembler.begin(streamId, endStream, payload, start, end - start);
-        }
-    }
-
-    private void onContinuation(int flags, byte[] payload, int offset, int length)
-            throws Http2ConnectionException {
-        if (!headerAssembler.isInProgress()) {
-            throw protocolError("CONTINUATION without HEADERS");
-        }
-        headerAssembler.add(payload, offset, length);
-        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            int streamId = headerAssembler.streamId();
-            boolean endStream = headerAssembler.endStream();
-            byte[] block = headerAssembler.block();
-            int blockLength = headerAssembler.length();
-            headerAssembler.reset();
-            onHeaderBlock(streamId, endStream, block, 0, blockLength);
-        }
+        headerAssembler.onHeaders(flags, streamId, payload, start, end - start);
     }
 
     private void onHeaderBlock(

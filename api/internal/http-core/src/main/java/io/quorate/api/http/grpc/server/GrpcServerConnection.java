@@ -1,5 +1,6 @@
 package io.quorate.api.http.grpc.server;
 
+import io.quorate.api.http.http2.ConnectionReceiveWindow;
 import static io.quorate.api.http.http2.frame.Http2FrameValidator.PRIORITY_BYTES;
 import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
 
@@ -54,9 +55,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * {@code stop} and {@link #abort}.
  */
 public final class GrpcServerConnection {
-    /** A WINDOW_UPDATE is sent once the window size divided by this value has been received. */
-    private static final int WINDOW_UPDATE_DIVISOR = 4;
-
     /**
      * Each open stream is charged this many bytes against the inbound limit, or the size of its
      * header list if that is larger.
@@ -94,6 +92,7 @@ public final class GrpcServerConnection {
     private final Http2FrameReader frameReader;
     private final HpackDecoder hpackDecoder;
     private final HeaderBlockAssembler headerAssembler;
+    private final ConnectionReceiveWindow receiveWindow;
     private final KeepAliveEnforcer keepAliveEnforcer;
     private final FloodGuard resetGuard;
     private final FloodGuard controlFrameGuard;
@@ -146,9 +145,6 @@ public final class GrpcServerConnection {
      */
     private boolean plainHttpSeen;
 
-    private int receiveWindow;
-    private int unacknowledgedBytes;
-
     GrpcServerConnection(
             GrpcServer server, ByteSink sink, Attributes attributes, HttpHandler httpHandler) {
         this.server = server;
@@ -169,7 +165,8 @@ public final class GrpcServerConnection {
         this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
         this.headerAssembler =
                 new HeaderBlockAssembler(
-                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES, this::onHeaderBlock);
+        this.receiveWindow = new ConnectionReceiveWindow(writer, settings.connectionWindowBytes());
         Deadline.Ticker ticker = server.ticker();
         long floodIntervalNanos = settings.floodInterval().toNanos();
         this.keepAliveEnforcer = new KeepAliveEnforcer(settings, ticker);
@@ -182,7 +179,6 @@ public final class GrpcServerConnection {
                 new ReassemblyBudget(
                         Math.max(settings.maxMessageBytes(), settings.inboundBufferBytes() / 4));
         this.lastReadNanos = ticker.nanoTime();
-        this.receiveWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
         this.keepAlive =
                 new KeepAliveManager(
                         keepAliveAdapter,
@@ -190,11 +186,7 @@ public final class GrpcServerConnection {
                         settings.keepAliveInterval(),
                         settings.keepAliveTimeout());
         writer.queueUnlimitedControlFrame(initialSettings());
-        int windowIncrement = settings.connectionWindowBytes() - Http2Frames.DEFAULT_WINDOW_BYTES;
-        if (windowIncrement > 0) {
-            writer.queueUnlimitedControlFrame(Http2Frames.windowUpdate(0, windowIncrement));
-            receiveWindow += windowIncrement;
-        }
+        receiveWindow.open();
         keepAlive.start();
         writer.flush();
     }
@@ -256,17 +248,14 @@ public final class GrpcServerConnection {
     private boolean onFrame(
             int type, int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (headerAssembler.isInProgress()
-                && (type != Http2Frames.CONTINUATION || streamId != headerAssembler.streamId())) {
-            throw protocolError("header block interrupted by another frame");
-        }
+        headerAssembler.checkFrameOrder(type, streamId);
         if (!settingsSeen && type != Http2Frames.SETTINGS) {
             throw protocolError("the first frame is not SETTINGS");
         }
         switch (type) {
             case Http2Frames.DATA -> onData(flags, streamId, payload, offset, length);
             case Http2Frames.HEADERS -> onHeaders(flags, streamId, payload, offset, length);
-            case Http2Frames.CONTINUATION -> onContinuation(flags, payload, offset, length);
+            case Http2Frames.CONTINUATION -> headerAssembler.onContinuation(flags, payload, offset, length);
             case Http2Frames.PRIORITY -> onPriority(streamId, payload, offset, length);
             case Http2Frames.RST_STREAM -> onRstStream(streamId, length);
             case Http2Frames.SETTINGS -> onSettings(flags, streamId, payload, offset, length);
@@ -283,7 +272,7 @@ public final class GrpcServerConnection {
     private void onData(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         requireNonIdleStream(streamId, "DATA");
-        consumeConnectionWindow(length);
+        receiveWindow.consume(length);
         int start = Http2FrameValidator.dataStart(flags, offset);
         int end = Http2FrameValidator.contentEnd(flags, payload, offset, length, start);
         boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
@@ -320,25 +309,6 @@ public final class GrpcServerConnection {
         }
     }
 
-    /**
-     * Deducts a DATA frame from the connection window and replenishes the window without waiting
-     * for the data to be consumed. The window therefore bounds only the data in flight; see {@link
-     * GrpcServerSettings}.
-     */
-    private void consumeConnectionWindow(int length) throws Http2ConnectionException {
-        receiveWindow -= length;
-        if (receiveWindow < 0) {
-            throw new Http2ConnectionException(
-                    Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA exceeds the connection window");
-        }
-        unacknowledgedBytes += length;
-        if (unacknowledgedBytes >= settings.connectionWindowBytes() / WINDOW_UPDATE_DIVISOR) {
-            writer.queueControlFrame(Http2Frames.windowUpdate(0, unacknowledgedBytes));
-            receiveWindow += unacknowledgedBytes;
-            unacknowledgedBytes = 0;
-        }
-    }
-
     private void onHeaders(int flags, int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
         if (streamId == 0 || streamId % 2 == 0) {
@@ -349,28 +319,7 @@ public final class GrpcServerConnection {
         if ((flags & Http2Frames.FLAG_PRIORITY) != 0) {
             checkNoSelfDependency(streamId, payload, start - PRIORITY_BYTES);
         }
-        boolean endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
-        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            onHeaderBlock(streamId, endStream, payload, start, end - start);
-        } else {
-            headerAssembler.begin(streamId, endStream, payload, start, end - start);
-        }
-    }
-
-    private void onContinuation(int flags, byte[] payload, int offset, int length)
-            throws Http2ConnectionException {
-        if (!headerAssembler.isInProgress()) {
-            throw protocolError("CONTINUATION without HEADERS");
-        }
-        headerAssembler.add(payload, offset, length);
-        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
-            int streamId = headerAssembler.streamId();
-            boolean endStream = headerAssembler.endStream();
-            byte[] block = headerAssembler.block();
-            int blockLength = headerAssembler.length();
-            headerAssembler.reset();
-            onHeaderBlock(streamId, endStream, block, 0, blockLength);
-        }
+        headerAssembler.onHeaders(flags, streamId, payload, start, end - start);
     }
 
     /** Handles a complete header block: request headers or trailers. */

@@ -1,5 +1,7 @@
 package io.quorate.api.http.http2.frame;
 
+import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
+
 import java.util.Arrays;
 
 /**
@@ -14,48 +16,65 @@ public final class HeaderBlockAssembler {
      */
     private static final int MAX_FRAGMENTS = 64;
 
+    /** Receives complete header blocks. */
+    public interface Listener {
+        /** Handles a header block. The bytes are valid only during the call. */
+        void onHeaderBlock(int streamId, boolean endStream, byte[] bytes, int offset, int length) throws Http2ConnectionException;
+    }
+
     private final int maxBytes;
+    private final Listener listener;
     private byte[] block = new byte[0];
     private int length;
     private int fragmentCount;
+
+    /** The stream of the incomplete header block; 0 if there is none. */
     private int streamId;
+
     private boolean endStream;
 
-    public HeaderBlockAssembler(int maxBytes) {
+    public HeaderBlockAssembler(int maxBytes, Listener listener) {
         this.maxBytes = maxBytes;
+        this.listener = listener;
     }
 
-    /** Returns true between a HEADERS frame without END_HEADERS and the frame that sets it. */
-    public boolean isInProgress() {
-        return streamId != 0;
+    /**
+     * Must be called first for every frame.
+     *
+     * @throws Http2ConnectionException if the frame interrupts an incomplete header block
+     */
+    public void checkFrameOrder(int type, int frameStreamId) throws Http2ConnectionException {
+        if (streamId != 0 && (type != Http2Frames.CONTINUATION || frameStreamId != streamId)) {
+            throw protocolError("header block interrupted by another frame");
+        }
     }
 
-    public int streamId() {
-        return streamId;
-    }
-
-    public boolean endStream() {
-        return endStream;
-    }
-
-    public byte[] block() {
-        return block;
-    }
-
-    public int length() {
-        return length;
-    }
-
-    public void begin(int newStreamId, boolean isEndStream, byte[] source, int offset, int count)
-            throws Http2ConnectionException {
-        streamId = newStreamId;
-        endStream = isEndStream;
+    /** Handles the fragment of a HEADERS frame, without padding and priority fields. */
+    public void onHeaders(int flags, int frameStreamId, byte[] source, int offset, int count) throws Http2ConnectionException {
+        endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
+        if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
+            listener.onHeaderBlock(frameStreamId, endStream, source, offset, count);
+            return;
+        }
+        streamId = frameStreamId;
         length = 0;
         fragmentCount = 0;
         add(source, offset, count);
     }
 
-    public void add(byte[] source, int offset, int count) throws Http2ConnectionException {
+    /** Handles the payload of a CONTINUATION frame. */
+    public void onContinuation(int flags, byte[] source, int offset, int count) throws Http2ConnectionException {
+        if (streamId == 0) throw protocolError("CONTINUATION without HEADERS");
+        add(source, offset, count);
+        if ((flags & Http2Frames.FLAG_END_HEADERS) == 0) return;
+        int blockStreamId = streamId;
+        byte[] completeBlock = block;
+        streamId = 0;
+        block = new byte[0];
+        listener.onHeaderBlock(blockStreamId, endStream, completeBlock, 0, length);
+    }
+
+    private void add(byte[] source, int offset, int count) throws Http2ConnectionException {
         if (++fragmentCount > MAX_FRAGMENTS || length + count > maxBytes) {
             throw new Http2ConnectionException(
                     Http2ErrorCode.ENHANCE_YOUR_CALM, "header block too large");
@@ -65,12 +84,5 @@ public final class HeaderBlockAssembler {
         }
         System.arraycopy(source, offset, block, length, count);
         length += count;
-    }
-
-    /** Releases the block after it has been decoded. */
-    public void reset() {
-        streamId = 0;
-        block = new byte[0];
-        length = 0;
     }
 }
