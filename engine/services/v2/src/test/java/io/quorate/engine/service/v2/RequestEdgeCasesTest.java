@@ -47,6 +47,17 @@ class RequestEdgeCasesTest {
     }
 
     @Test
+    void jsonBodyAboveOneMebibyteIsRejected() {
+        String json = "{\"role\":\"r\"}";
+        String request = "PUT /v2/auth/roles/r " + json + " ".repeat((1 << 20) - json.length());
+
+        TestMember.RecordedResponse response = member.send(request + " ");
+
+        assertEquals(413, response.head.status(), response::body);
+        assertEquals(201, member.send(request).head.status());
+    }
+
+    @Test
     void invalidPeerUrlsAreRejectedWithTheReason() {
         String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
         for (String methodAndPath : new String[] {"POST /v2/members", updateSelfRequest}) {

@@ -61,7 +61,10 @@ public final class JsonResponses {
      */
     public <T> T readBody(ContainerRequestContext request, Function<String, T> parser) {
         try {
-            byte[] body = request.getEntityStream().readNBytes(MAX_BODY_BYTES);
+            byte[] body = request.getEntityStream().readNBytes(MAX_BODY_BYTES + 1);
+            if (body.length > MAX_BODY_BYTES) {
+                throw new HttpStatusException(413, "Request body exceeds the limit of 1 MiB.");
+            }
             return parser.apply(new String(body, StandardCharsets.UTF_8));
         } catch (IllegalArgumentException | IOException e) {
             throw new HttpStatusException(400, "Invalid JSON in request body.");
