@@ -21,7 +21,7 @@ final class Dialer {
     private Dialer() {}
 
     /**
-     * Connects to the first address of the endpoint that accepts a connection.
+     * Connects to the first address of the endpoint that accepts a connection, and applies {@link #setSocketOptions}.
      *
      * @throws IOException if none does
      */
@@ -32,6 +32,7 @@ final class Dialer {
             try {
                 channel.socket()
                         .connect(endpoint.socketAddress(address), (int) CONNECT_TIMEOUT.toMillis());
+                setSocketOptions(channel);
                 return channel;
             } catch (IOException e) {
                 failure = e;

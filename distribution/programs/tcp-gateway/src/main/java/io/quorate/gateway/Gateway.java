@@ -113,7 +113,6 @@ final class Gateway implements AutoCloseable {
             for (MemberEndpoint endpoint : selector.candidates()) {
                 try {
                     SocketChannel server = Dialer.dial(endpoint);
-                    Dialer.setSocketOptions(server);
                     reactivate(endpoint);
                     relay.add(client, server);
                     return;
@@ -121,10 +120,10 @@ final class Gateway implements AutoCloseable {
                     deactivate(endpoint, e);
                 }
             }
-            client.close();
         } catch (IOException e) {
             // The client has already disconnected.
         }
+        RelayThread.closeQuietly(client);
     }
 
     private void deactivate(MemberEndpoint endpoint, IOException failure) {

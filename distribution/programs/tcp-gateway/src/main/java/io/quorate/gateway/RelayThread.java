@@ -40,6 +40,28 @@ final class RelayThread implements AutoCloseable {
     void add(SocketChannel client, SocketChannel server) {
         pendingPairs.add(List.of(client, server));
         selector.wakeup();
+        // The relay thread may have exited before it saw this pair.
+        if (closed) closePendingPairs();
+    }
+
+    /** Returns the number of direct buffers outside the pool. Call only after {@link #close}. */
+    int buffersInUse() {
+        return allocatedBuffers - bufferPool.size();
+    }
+
+    private void closePendingPairs() {
+        for (var pair = pendingPairs.poll(); pair != null; pair = pendingPairs.poll()) {
+            pair.forEach(RelayThread::closeQuietly);
+        }
+    }
+
+    /** Closes a connection that is being discarded. */
+    static void closeQuietly(SocketChannel channel) {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            // The descriptor is released even if close fails.
+        }
     }
 
     private void run() {
@@ -53,6 +75,7 @@ final class RelayThread implements AutoCloseable {
             for (SelectionKey key : selector.keys()) {
                 ((RelayConnection) key.attachment()).closeBoth();
             }
+            closePendingPairs();
             selector.close();
         } catch (IOException e) {
             throw new IllegalStateException("the selector failed", e);
@@ -134,21 +157,24 @@ final class RelayThread implements AutoCloseable {
         /** Reads the available bytes and writes them to the peer. */
         void forward() throws IOException {
             ByteBuffer buffer = acquireBuffer();
-            if (channel.read(buffer) < 0) {
+            try {
+                inputClosed = channel.read(buffer) < 0;
+                buffer.flip();
+                if (!inputClosed) peer.channel.write(buffer);
+            } catch (IOException e) {
                 bufferPool.push(buffer);
-                inputClosed = true;
-                setInterest(SelectionKey.OP_READ, false);
-                peer.shutdownOutputIfFlushed();
-                return;
+                throw e;
             }
-            buffer.flip();
-            peer.channel.write(buffer);
             if (buffer.hasRemaining()) {
                 peer.unwrittenData = retainUnwrittenData(buffer);
                 peer.setInterest(SelectionKey.OP_WRITE, true);
                 setInterest(SelectionKey.OP_READ, false);
-            } else {
-                bufferPool.push(buffer);
+                return;
+            }
+            bufferPool.push(buffer);
+            if (inputClosed) {
+                setInterest(SelectionKey.OP_READ, false);
+                peer.shutdownOutputIfFlushed();
             }
         }
 
@@ -156,8 +182,7 @@ final class RelayThread implements AutoCloseable {
         void flush() throws IOException {
             channel.write(unwrittenData);
             if (unwrittenData.hasRemaining()) return;
-            if (unwrittenData.isDirect()) bufferPool.push(unwrittenData);
-            unwrittenData = EMPTY;
+            releaseUnwrittenData();
             setInterest(SelectionKey.OP_WRITE, false);
             if (peer.inputClosed) {
                 shutdownOutputIfFlushed();
@@ -187,11 +212,13 @@ final class RelayThread implements AutoCloseable {
         }
 
         private void close() {
-            try {
-                channel.close();
-            } catch (IOException e) {
-                // Ignored: the connection is being discarded.
-            }
+            releaseUnwrittenData();
+            closeQuietly(channel);
+        }
+
+        private void releaseUnwrittenData() {
+            if (unwrittenData.isDirect()) bufferPool.push(unwrittenData);
+            unwrittenData = EMPTY;
         }
     }
 
