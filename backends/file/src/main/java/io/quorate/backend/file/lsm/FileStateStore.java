@@ -295,6 +295,7 @@ public final class FileStateStore implements StateStore {
      */
     private void stallIfNeeded() {
         boolean interrupted = false;
+        try {
         synchronized (lock) {
             boolean retried = false;
             while (currentVersion().frozenMemoryBytes()
@@ -311,7 +312,9 @@ public final class FileStateStore implements StateStore {
                 }
             }
         }
+        } finally {
         if (interrupted) Thread.currentThread().interrupt();
+}
     }
 
     /** Wraps the flush thread's failure so that it carries the caller's stack trace. */

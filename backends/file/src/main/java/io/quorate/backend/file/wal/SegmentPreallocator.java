@@ -102,7 +102,7 @@ final class SegmentPreallocator {
         long bytes;
         synchronized (this) {
             prepareAsync();
-            while (preparing) waitForChange();
+            awaitPreparation();
             if (nextSegment == null) throw failure;
             WalSegment preparedSegment = nextSegment;
             nextSegment = null;
@@ -245,12 +245,15 @@ final class SegmentPreallocator {
         io.delete(path);
     }
 
-    private void waitForChange() {
+    /** Waits uninterruptibly, and preserves the interrupt status. The caller holds the monitor. */
+    private void awaitPreparation() {
         boolean interrupted = false;
-        try {
-            wait();
-        } catch (InterruptedException e) {
-            interrupted = true;
+        while (preparing) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
         }
         if (interrupted) Thread.currentThread().interrupt();
     }

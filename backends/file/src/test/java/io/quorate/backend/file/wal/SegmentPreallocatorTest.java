@@ -1,5 +1,8 @@
 package io.quorate.backend.file.wal;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -65,6 +68,41 @@ class SegmentPreallocatorTest {
         assertInstanceOf(OutOfMemoryError.class, thrown.getCause());
         preallocator.close();
         assertEquals(List.of(thrown), reportedFailures);
+    }
+
+    @Test
+    @Timeout(60)
+    void interruptedThreadBlocksUntilPreparationEnds() throws Exception {
+        CompletableFuture<Void> diskResponds = new CompletableFuture<>();
+        FileIo slowIo = (FileIo) Proxy.newProxyInstance(FileIo.class.getClassLoader(), new Class<?>[] {FileIo.class},
+                (proxy, method, arguments) -> {
+                    diskResponds.join();
+                    throw new IOException("injected failure");
+                });
+        SegmentPreallocator preallocator = new SegmentPreallocator(slowIo, directory, 1024, 0, 1, failure -> {});
+        FutureTask<Boolean> take = new FutureTask<>(() -> {
+            Thread.currentThread().interrupt();
+            assertThrows(StorageException.class, () -> preallocator.take(100));
+            return Thread.interrupted();
+        });
+        AtomicInteger interruptCount = new AtomicInteger();
+        Thread taker = new Thread(take) {
+            @Override
+            public void interrupt() {
+                interruptCount.incrementAndGet();
+                super.interrupt();
+            }
+        };
+        taker.start();
+        // A thread that spins restores its interrupt status in every iteration.
+        while (interruptCount.get() < 3 && (taker.getState() != Thread.State.WAITING || taker.isInterrupted())) {
+            Thread.yield();
+        }
+        diskResponds.complete(null);
+
+        assertTrue(take.get(), "the interrupt status is preserved");
+        assertEquals(2, interruptCount.get(), "set once by the test, and restored once");
+        preallocator.close();
     }
 
     @Test
