@@ -29,17 +29,14 @@ public final class Der {
     public static byte[] tagged(int tag, byte[]... parts) {
         int length = 0;
         for (byte[] part : parts) length += part.length;
-        ByteArrayOutputStream out = new ByteArrayOutputStream(length + 5);
+        ByteArrayOutputStream out = new ByteArrayOutputStream(length + 6);
         out.write(tag);
         if (length < 128) {
             out.write(length);
-        } else if (length < 256) {
-            out.write(0x81);
-            out.write(length);
         } else {
-            out.write(0x82);
-            out.write(length >> 8);
-            out.write(length);
+            int lengthBytes = Integer.BYTES - Integer.numberOfLeadingZeros(length) / 8;
+            out.write(0x80 | lengthBytes);
+            for (int i = lengthBytes - 1; i >= 0; i--) out.write(length >> 8 * i);
         }
         for (byte[] part : parts) out.writeBytes(part);
         return out.toByteArray();
