@@ -1,5 +1,6 @@
 package io.quorate.proxy;
 
+import io.quorate.api.tls.TlsContexts;
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
@@ -198,7 +199,7 @@ public final class GrpcProxy implements AutoCloseable {
                     HttpListener.start(
                             url,
                             metricsRouting,
-                            listenerConfig.tls(),
+ listenerConfig.tls().map(TlsContexts::withClientAddressCheck),
                             false,
                             serverBuilder -> serverBuilder.maxTcpConnections(maxConnections)));
         }

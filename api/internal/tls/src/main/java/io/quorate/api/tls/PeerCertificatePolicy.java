@@ -1,5 +1,6 @@
 package io.quorate.api.tls;
 
+import java.net.InetAddress;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.api.tls.x509.HostNameMatcher;
 
@@ -21,21 +22,24 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /**
  * A trust manager that adds etcd's checks to chain validation. Every certificate must match the
  * allowed common names or hosts. A client certificate must also not be revoked. On peer listeners,
- * which use sockets instead of an {@link SSLEngine}, it must match the client's address; like etcd,
+ * which use sockets instead of an {@link SSLEngine}, and on metrics listeners, it must match the client's address; as in etcd,
  * client listeners do not check this. A failed check aborts the handshake.
  */
 final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
     private final TlsConfig config;
+    private final boolean engineChecksAddress;
 
     /**
      * Creates a policy.
      *
      * @param delegate validates certificate chains and the host names of servers
+     * @param engineChecksAddress whether the address check also applies to an {@link SSLEngine}
      */
-    PeerCertificatePolicy(X509ExtendedTrustManager delegate, TlsConfig config) {
+    PeerCertificatePolicy(X509ExtendedTrustManager delegate, TlsConfig config, boolean engineChecksAddress) {
         this.delegate = delegate;
         this.config = config;
+        this.engineChecksAddress = engineChecksAddress;
     }
 
     @Override
@@ -43,10 +47,7 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
             throws CertificateException {
         delegate.checkClientTrusted(chain, authType, socket);
         checkAllowedNames(chain[0]);
-        if (!config.skipClientSanVerification()) {
-            String error = HostNameMatcher.clientAddressError(chain[0], socket.getInetAddress());
-            if (!error.isEmpty()) throw new CertificateException(error);
-        }
+        checkClientAddress(chain[0], socket.getInetAddress());
         checkRevocation(chain);
     }
 
@@ -55,6 +56,10 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
             throws CertificateException {
         delegate.checkClientTrusted(chain, authType, engine);
         checkAllowedNames(chain[0]);
+        // A client of a Unix domain socket has neither an address nor a port.
+        if (engineChecksAddress && engine.getPeerPort() >= 0) {
+            checkClientAddress(chain[0], InetAddress.ofLiteral(engine.getPeerHost()));
+        }
         checkRevocation(chain);
     }
 
@@ -99,6 +104,12 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
             return;
         }
         throw new CertificateException("client certificate authentication failed");
+    }
+
+    private void checkClientAddress(X509Certificate certificate, InetAddress address) throws CertificateException {
+        if (config.skipClientSanVerification()) return;
+        String error = HostNameMatcher.clientAddressError(certificate, address);
+        if (!error.isEmpty()) throw new CertificateException(error);
     }
 
     private void checkRevocation(X509Certificate[] chain) throws CertificateException {

@@ -34,6 +34,7 @@ public final class TlsContexts {
     private final TlsConfig config;
     private final TlsPolicy policy;
     private final Optional<ReloadingCaFile> caFile;
+    private final boolean listenerChecksAddress;
 
     /**
      * Validates the configuration and reads the files once, so that errors abort startup.
@@ -69,7 +70,25 @@ public final class TlsContexts {
                 config.trustedCa().isPresent()
                         ? Optional.of(new ReloadingCaFile(config.trustedCa().get()))
                         : Optional.empty();
+        this.listenerChecksAddress = false;
         policy.warnAboutUnsupportedSuites();
+    }
+
+    private TlsContexts(TlsContexts original) {
+        this.config = original.config;
+        this.policy = original.policy;
+        this.caFile = original.caFile;
+        this.listenerChecksAddress = true;
+    }
+
+    /**
+     * Returns a copy whose {@link #listenerContext} also matches a client certificate against the
+     * client's IP address, as etcd's metrics listeners do, unless {@link
+     * TlsConfig#skipClientSanVerification} is set. The peer host of each engine must be an IP address,
+     * or its peer port -1 for a Unix domain socket.
+     */
+    public TlsContexts withClientAddressCheck() {
+        return new TlsContexts(this);
     }
 
     private static void requireCertificateAndKey(TlsConfig config) {
@@ -191,7 +210,7 @@ public final class TlsContexts {
                 caFile.isPresent()
                         ? caFile.get().currentTrustManager()
                         : GoTrustManager.load(Optional.empty());
-        return new PeerCertificatePolicy(trustManager, config);
+        return new PeerCertificatePolicy(trustManager, config, listenerChecksAddress);
     }
 
     private static SSLContext createContext(KeyManager keyManager, TrustManager trustManager)

@@ -173,7 +173,7 @@ public final class ConfigFile {
 
     private static Optional<ServerFlag> findFlag(String key) {
         String flagName = FLAG_BY_NESTED_KEY.get(key);
-        if (flagName != null) return ServerFlags.find(flagName);
+        if (flagName != null) return Optional.of(ServerFlags.get(flagName));
         if (FLAG_BY_NESTED_KEY.containsValue(key) || COMMAND_LINE_ONLY_FLAGS.contains(key)) {
             return Optional.empty();
         }
@@ -389,6 +389,8 @@ public final class ConfigFile {
         flagsByKey.put(
                 "peer-transport-security.skip-client-san-verification",
                 "peer-skip-client-san-verification");
+        String skipClientSan = ServerFlags.CLIENT_SKIP_SAN_VERIFICATION.name();
+        flagsByKey.put(skipClientSan, skipClientSan);
         flagsByKey.put("socket-options.reuse-port", "socket-reuse-port");
         flagsByKey.put("socket-options.reuse-address", "socket-reuse-address");
         String discovery = "discovery-config.";

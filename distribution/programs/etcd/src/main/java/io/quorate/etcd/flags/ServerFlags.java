@@ -29,6 +29,9 @@ public final class ServerFlags {
                     .flatMap(List::stream)
                     .toList();
 
+    /** An option that, as in etcd, exists only in the configuration file. Its name is its key. */
+    public static final ServerFlag CLIENT_SKIP_SAN_VERIFICATION = ServerFlag.of("client-transport-security.skip-client-san-verification", Section.SECURITY, Type.BOOL, "false", "", Support.SUPPORTED, "", "");
+
     private static final Map<String, ServerFlag> BY_NAME = indexByName();
 
     private ServerFlags() {}
@@ -39,11 +42,12 @@ public final class ServerFlags {
     }
 
     /**
-     * Returns a flag that is known to exist.
+     * Returns a flag or configuration file option that is known to exist.
      *
      * @throws IllegalArgumentException if there is no such flag
      */
     public static ServerFlag get(String name) {
+        if (name.equals(CLIENT_SKIP_SAN_VERIFICATION.name())) return CLIENT_SKIP_SAN_VERIFICATION;
         return find(name).orElseThrow(() -> new IllegalArgumentException("unknown flag " + name));
     }
 

@@ -127,6 +127,43 @@ final class TlsIT {
         plaintextMember.await(mismatchLogged);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyMetricsListenerMatchesClientCertificateAgainstAddress(boolean skip) throws Exception {
+        Path directory = members.newDirectory("ca");
+        Certificates ca = new Certificates(directory);
+        ca.issue("local");
+        ca.issueForDnsNames("remote", "*.elsewhere.example");
+        Member member = members.create("m", Binaries.quorate());
+        String clientUrl = "https://127.0.0.1:" + member.clientPort();
+        String metricsUrl = "https://127.0.0.1:" + Member.freePort();
+        String config =
+                """
+                data-dir: %s
+                listen-peer-urls: %s
+                listen-client-urls: %s
+                advertise-client-urls: %3$s
+                listen-metrics-urls: %s
+                client-transport-security:
+                  cert-file: %s
+                  key-file: %s
+                  trusted-ca-file: %s
+                  skip-client-san-verification: %s
+                """.formatted(member.dataDir(), member.peerUrl(), clientUrl, metricsUrl, ca.certificate("local"), ca.key("local"), ca.ca(), skip);
+        member.addFlags("--config-file=" + Files.writeString(directory.resolve("etcd.yml"), config));
+        member.start();
+
+        assertTrue(canFetchMetrics(clientUrl, ca, "remote"));
+        assertTrue(canFetchMetrics(metricsUrl, ca, "local"));
+        assertEquals(skip, canFetchMetrics(metricsUrl, ca, "remote"));
+        if (!skip) member.awaitLog("does not match any of DNSNames");
+    }
+
+    private static boolean canFetchMetrics(String url, Certificates ca, String name) {
+        List<String> command = List.of("curl", "--silent", "--fail", "--noproxy", "*", "--cacert", ca.ca(), "--cert", ca.certificate(name), "--key", ca.key(name), url + "/metrics");
+        return Exec.run(command, Map.of(), "").exitCode() == 0;
+    }
+
     /** Covers a common mistake: a peer certificate that lacks the clientAuth extended key usage. */
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "http2"})

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.tls.TlsContexts;
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -116,6 +117,7 @@ public final class ClientListeners implements AutoCloseable {
         if (serveHttp) services.addClientRoutes(routing);
         return listen(
                 url,
+                tls.client(),
                 routing,
                 serveHttp ? Optional.of(services.httpHandler()) : Optional.empty(),
                 services.grpcServices(),
@@ -127,7 +129,7 @@ public final class ClientListeners implements AutoCloseable {
         HttpRouting.Builder routing = HttpRouting.builder();
         services.addClientRoutes(routing);
         return listen(
-                url, routing, Optional.of(services.httpHandler()), List.of(), lifecycle.ready());
+                url, tls.client(), routing, Optional.of(services.httpHandler()), List.of(), lifecycle.ready());
     }
 
     /**
@@ -139,6 +141,7 @@ public final class ClientListeners implements AutoCloseable {
      */
     private HttpListener listen(
             MemberUrl url,
+            Optional<TlsContexts> tlsContexts,
             HttpRouting.Builder routing,
             Optional<HttpHandler> handler,
             List<ServerServiceDefinition> grpcServices,
@@ -149,7 +152,7 @@ public final class ClientListeners implements AutoCloseable {
                 url,
                 routing,
                 handler,
-                tls.client(),
+                tlsContexts,
                 config.hostOptions().reusePort(),
                 listener -> {
                     listener.maxTcpConnections(connectionsPerListener());
@@ -201,7 +204,8 @@ public final class ClientListeners implements AutoCloseable {
         HttpListener listener =
                 listen(
                         url,
-                        routing,
+ tls.client().map(TlsContexts::withClientAddressCheck),
+ routing,
                         Optional.of(HttpHandler.NONE),
                         List.of(),
                         CompletableFuture.completedFuture(null));
