@@ -12,6 +12,11 @@
   <name>Quorate engine/node</name>
   <description>One cluster member: drives Raft over the storage and transport SPIs and applies committed entries.</description>
 
+  <properties>
+    <!-- Tests capture the output of System.Logger. -->
+    <test.jvm.args>--add-modules java.logging --add-reads io.quorate.engine.node=java.logging</test.jvm.args>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -71,6 +71,22 @@ final class ForceNewClusterTest {
     }
 
     @Test
+    void promotionOfALearnerIsNotCountedAsARemoval() {
+        try (TestCluster cluster = TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+                CapturedLog log = new CapturedLog()) {
+            Replica voter = cluster.start("a", storageProvider, directory.resolve("a"));
+            cluster.awaitReady();
+            Member learner = voter.addMember("http://member:300", true);
+            await(cluster.join(learner, "z", storageProvider, directory.resolve("z")).node.ready());
+            List.copyOf(cluster.replicas.values()).forEach(Replica::close);
+
+            await(cluster.startForced("a", storageProvider, directory.resolve("z")).node.ready());
+
+            assertEquals(1, log.field("forcing restart member", "removed-members"));
+        }
+    }
+
+    @Test
     @Tag("RC-11")
     void keepsUncommittedWrites() {
         try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {

@@ -165,6 +165,7 @@ public final class CorruptionChecker {
     private static boolean isInconsistent(
             KvHash hashBefore, KvHash hashAfter, long id, KvHash followerHash) {
         String violation;
+        KvHash leaderHash = hashAfter;
         if (followerHash.revision() > hashAfter.revision()) {
             violation = "revision from follower must be less than or equal to leader's";
         } else if (followerHash.compactRevision() > hashAfter.compactRevision()) {
@@ -172,13 +173,14 @@ public final class CorruptionChecker {
         } else if (followerHash.compactRevision() == hashBefore.compactRevision()
                 && followerHash.hash() != hashBefore.hash()) {
             violation = "same compact revision then hashes must match";
+            leaderHash = hashBefore;
         } else {
             return false;
         }
         LOG.log(
                 WARNING,
                 violation,
-                comparisonLogFields("leader", hashAfter, "follower-peer", id, followerHash));
+                comparisonLogFields("leader", leaderHash, "follower-peer", id, followerHash));
         return true;
     }
 

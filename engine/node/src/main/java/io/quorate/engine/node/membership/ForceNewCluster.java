@@ -67,7 +67,7 @@ public final class ForceNewCluster {
                         "commit-index",
                         lastIndex,
                         "removed-members",
-                        changes.size()));
+                        members.size() - 1));
         if (changes.isEmpty() && hardState.commit() == lastIndex) {
             return;
         }

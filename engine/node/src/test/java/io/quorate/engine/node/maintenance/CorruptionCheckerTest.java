@@ -1,5 +1,6 @@
 package io.quorate.engine.node.maintenance;
 
+import io.quorate.engine.node.CapturedLog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -113,6 +114,17 @@ class CorruptionCheckerTest {
         localHashes.add(new KvHash(8, 3, 10, 10));
         checker.periodicCheck();
         assertEquals(List.of(1L), alarmedMemberIds);
+    }
+
+    @Test
+    void mismatchLogsTheHashThatWasCompared() {
+        localHashes.add(HASH);
+        localHashes.add(new KvHash(9, 3, 11, 11));
+        setPeerResponses(10, new Available(2, new KvHash(8, 3, 10, 10)));
+        try (CapturedLog log = new CapturedLog()) {
+            checker.periodicCheck();
+            assertEquals(7L, log.field("same compact revision then hashes must match", "leader-hash"));
+        }
     }
 
     private void addCompactionHashes(KvHash... hashes) {
