@@ -12,12 +12,12 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
  * Delegates to a {@link TransportHandler} until it is closed. Closing waits for the calls in
- * progress. Thread-safe.
+ * progress, except {@link #onSnapshot}. Thread-safe.
  */
 public final class GuardedHandler implements TransportHandler, AutoCloseable {
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
     private final TransportHandler handler;
-    private boolean closed;
+    private volatile boolean closed;
 
     public GuardedHandler(TransportHandler handler) {
         this.handler = handler;
@@ -46,11 +46,12 @@ public final class GuardedHandler implements TransportHandler, AutoCloseable {
     }
 
     /**
-     * Delegates even while closing. {@link #close} does not wait for this call, because the
-     * snapshot stream fails once the connections are closed.
+     * Delegates unless closed. {@link #close} does not wait for a snapshot in progress, because its
+     * stream fails once the connections are closed.
      */
     @Override
     public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
+        if (closed) throw new IOException("the transport is closed");
         handler.onSnapshot(from, header, body);
     }
 
