@@ -221,6 +221,7 @@ record PluginSource(
             throw new IOException(
                     "cannot resolve Maven artifacts: " + librariesDirectory + " is missing");
         }
+        ClassLoader callerLoader = Thread.currentThread().getContextClassLoader();
         try (Stream<Path> jars = Files.list(librariesDirectory);
                 URLClassLoader loader =
                         new URLClassLoader(
@@ -240,7 +241,9 @@ record PluginSource(
         } catch (ReflectiveOperationException e) {
             throw new IOException(
                     "incompatible Maven Resolver libraries in " + librariesDirectory + ": " + e, e);
-        }
+        } finally {
+ Thread.currentThread().setContextClassLoader(callerLoader);
+}
     }
 
     private static URL toUrl(Path jar) {
