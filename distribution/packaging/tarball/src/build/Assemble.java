@@ -6,10 +6,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -51,7 +49,6 @@ public final class Assemble {
         writeLicenses(
                 List.of(home.resolve("lib"), home.resolve("maven")), home.resolve("licenses"));
         for (Path jar : listJars(home.resolve("lib"))) removeSignature(jar);
-        writeJarsChecksum(home.resolve("lib"));
         for (Path file : findFiles(home)) Files.setLastModifiedTime(file, modificationTime);
         boolean allFormats = args[5].equals("all");
         if (!allFormats && !args[5].equals("tarball")) return;
@@ -85,17 +82,6 @@ public final class Assemble {
             }
         }
         Files.move(unsignedJar, jar, StandardCopyOption.REPLACE_EXISTING);
-    }
-
-    /**
-     * Writes a checksum of all jars, by which the start scripts detect changed jars that have the
-     * same names and timestamps.
-     */
-    private static void writeJarsChecksum(Path lib) throws Exception {
-        MessageDigest digest = MessageDigest.getInstance("SHA-256");
-        for (Path jar : listJars(lib)) digest.update(Files.readAllBytes(jar));
-        Files.writeString(
-                lib.resolve("jars.sha256"), HexFormat.of().formatHex(digest.digest()) + "\n");
     }
 
     private static List<Path> listJars(Path directory) throws IOException {

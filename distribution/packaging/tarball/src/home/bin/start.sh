@@ -14,7 +14,7 @@
 # QUORATE_AOT        "record" records the AOT cache if it is missing or stale, and exits; "off" ignores the cache
 #
 # A normal start never records: the training run opens ports that the configuration does not name.
-# With a current cache the script does not fork, which would take as long as starting the JVM.
+# With a current cache the script forks only once, because each process adds to the start-up time.
 
 # Maps the cache at its recorded address. Relocation would make the JVM read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
@@ -51,18 +51,20 @@ identify_requested_jdk() {
   [ -z "$requested_jdk" ] || [ ! "$requested_jdk/bin/java" -ef "$java" ] || requested_jdk="selected"
 }
 
-# Sets fingerprint to what the cache is valid for: the build of $java, the installation directory and the jars.
+# Sets fingerprint to what the cache is valid for: the paths, sizes and checksums of the JDK's launcher and release file
+# and of the program's jars. The JVM cannot be relied on to reject a stale cache, and timestamps do not identify a jar,
+# because all builds use the same one. Plugins are not part of a cache: the training run loads none.
 compute_fingerprint() {
-  build=
-  if [ -r "${java%/bin/java}/release" ]; then
-    while IFS= read -r line; do
-      case $line in JAVA_RUNTIME_VERSION=*) build=$line ;; esac
-    done <"${java%/bin/java}/release"
-  fi
-  sum=
-  [ ! -r "$home/lib/jars.sha256" ] || IFS= read -r sum <"$home/lib/jars.sha256"
-  set -- "$home"/lib/*.jar
-  fingerprint="$build $sum $*"
+  set -- "$java"
+  [ ! -r "${java%/bin/java}/release" ] || set -- "$@" "${java%/bin/java}/release"
+  for module in $modules; do set -- "$@" "$home/lib/$module-"*.jar; done
+  [ -n "$modules" ] || set -- "$@" "$home"/lib/*.jar
+  fingerprint=$(cksum "$@" 2>/dev/null) || return 1
+  # Joins the lines.
+  set -f
+  set -- $fingerprint
+  set +f
+  fingerprint=$*
 }
 
 # Succeeds if the stamp of an earlier start names the JDK to use and its cache is current.
@@ -74,16 +76,14 @@ has_valid_stamp() {
 }
 
 is_cache_current() {
-  compute_fingerprint
-  [ "$stamped_fingerprint" = "$fingerprint" ] || return 1
-  for jar in "$home"/lib/*.jar; do
-    [ ! "$jar" -nt "$stamp" ] || return 1
+  compute_fingerprint && [ "$stamped_fingerprint" = "$fingerprint" ] || return 1
+  for file in "$home"/lib/*.jar "${java%/bin/java}/lib/modules"; do
+    [ ! "$file" -nt "$stamp" ] || return 1
   done
 }
 
 write_stamp() {
   identify_requested_jdk
-  compute_fingerprint
   printf '%s\n' "$java" "$requested_jdk" "$fingerprint" >"$stamp"
 }
 
@@ -96,6 +96,11 @@ record_cache() {
     exit 1
   fi
   rm -f "$stamp" "$cache"
+  # Computed first, so that a jar that changes during the training run invalidates the cache.
+  if ! compute_fingerprint; then
+    echo "$tool: cannot record the AOT cache: cksum is not installed, or cannot read the jars in $home/lib" >&2
+    exit 1
+  fi
   # Excludes these methods from the recorded profile. Class loading and linking are hot only during the training run,
   # but every start would compile them. Ciphers and checksums would wait a long time for C2, which makes them many times
   # faster.

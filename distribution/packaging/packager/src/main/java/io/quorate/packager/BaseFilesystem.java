@@ -19,6 +19,7 @@ final class BaseFilesystem {
             List.of(
                     "sh",
                     "cat",
+                    "cksum",
                     "env",
                     "find",
                     "grep",

@@ -89,7 +89,6 @@ final class InstallationAssembler {
         for (String directory : List.of("lib", "maven")) {
             files.addAll(FileTrees.findJars(baseInstallation.resolve(directory)));
         }
-        files.add(baseInstallation.resolve("lib/jars.sha256"));
         for (Path file : files) {
             FileTrees.copy(file, home.resolve(baseInstallation.relativize(file)));
         }

@@ -1,5 +1,6 @@
 package io.quorate.e2e.packaging;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -141,6 +142,41 @@ final class StartScriptIT {
                 "\"$1\"/bin/etcd --version 2>&1 >/dev/null; \"$1\"/bin/etcdctl version 2>&1"
                         + " >/dev/null";
         assertEquals("", shell(script, options, Binaries.home()));
+    }
+
+    /** The JDK is a script that prints its arguments, and that creates the cache when asked to. */
+    @ParameterizedTest
+    @CsvSource({"etcd, lib/guava-1.jar", "etcdctl, lib/guava-1.jar", "etcd, lib/added-1.jar", "etcd, jdk/release", "etcd, jdk/bin/java"})
+    void aotCacheIsIgnoredAfterAChangeThatKeepsSizeAndTimestamp(String program, String file) throws Exception {
+        String script =
+                """
+                cd "$2"
+                mkdir -p lib jdk/bin
+                cp -r "$1/bin" .
+                for jar in "$1"/lib/*.jar; do : >"lib/${jar##*/}"; done
+                echo '# old' >lib/guava-1.jar
+                printf 'JAVA_VERSION="25"\\n# old\\n' >jdk/release
+                cat >jdk/bin/java <<'END'
+                #!/bin/sh
+                # old
+                for option; do case $option in -XX:AOTCacheOutput=*) : >"${option#*=}" ;; esac; done
+                echo "$1"
+                END
+                chmod +x jdk/bin/java
+                touch -t 202001010000 lib/* jdk/release jdk/bin/java
+                export JAVA_HOME="$PWD/jdk" QUORATE_AOT=
+                QUORATE_AOT=record "bin/$3"
+                "bin/$3"
+                touch "$4"
+                sed -i 's/# old/# new/' "$4"
+                touch -t 202001010000 "$4"
+                "bin/$3"
+                """;
+
+        List<String> firstOptions = shell(script, Map.of(), Binaries.home(), members.newDirectory("home"), program, file).lines().toList();
+
+        assertTrue(firstOptions.get(0).startsWith("-XX:AOTCache="), firstOptions::toString);
+        assertFalse(firstOptions.get(1).startsWith("-XX:AOTCache="), firstOptions::toString);
     }
 
     @Test
