@@ -404,8 +404,8 @@ public final class Client implements AutoCloseable {
         }
         if (config.credentials().isEmpty()) {
             if (config.authToken().isPresent()) {
- metadata.put(TOKEN_KEY, config.authToken().get().value());
-}
+                metadata.put(TOKEN_KEY, config.authToken().get().value());
+            }
             return CompletableFuture.completedFuture(metadata);
         }
         Optional<String> cachedToken = token;

@@ -1,6 +1,5 @@
 package io.quorate.proxy;
 
-import io.quorate.api.tls.TlsContexts;
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
@@ -25,6 +24,7 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.api.tls.TlsContexts;
 import io.quorate.proxy.http.ProxyHttpEndpoints;
 import io.quorate.proxy.kv.MonotonicReads;
 import io.quorate.proxy.kv.RangeCache;
@@ -199,7 +199,7 @@ public final class GrpcProxy implements AutoCloseable {
                     HttpListener.start(
                             url,
                             metricsRouting,
- listenerConfig.tls().map(TlsContexts::withClientAddressCheck),
+                            listenerConfig.tls().map(TlsContexts::withClientAddressCheck),
                             false,
                             serverBuilder -> serverBuilder.maxTcpConnections(maxConnections)));
         }

@@ -242,8 +242,8 @@ record PluginSource(
             throw new IOException(
                     "incompatible Maven Resolver libraries in " + librariesDirectory + ": " + e, e);
         } finally {
- Thread.currentThread().setContextClassLoader(callerLoader);
-}
+            Thread.currentThread().setContextClassLoader(callerLoader);
+        }
     }
 
     private static URL toUrl(Path jar) {

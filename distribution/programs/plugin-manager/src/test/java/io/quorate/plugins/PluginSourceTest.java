@@ -3,8 +3,10 @@ package io.quorate.plugins;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +20,8 @@ class PluginSourceTest {
         PluginSource source = new PluginSource("a:b:1", "", List.of(), Optional.of(home));
         ClassLoader original = Thread.currentThread().getContextClassLoader();
 
-        IOException error = assertThrows(IOException.class, () -> source.fetch(home.resolve("plugin")));
+        IOException error =
+                assertThrows(IOException.class, () -> source.fetch(home.resolve("plugin")));
 
         assertTrue(error.getMessage().startsWith("incompatible Maven Resolver"), error::getMessage);
         assertSame(original, Thread.currentThread().getContextClassLoader());

@@ -21,7 +21,8 @@ final class Dialer {
     private Dialer() {}
 
     /**
-     * Connects to the first address of the endpoint that accepts a connection, and applies {@link #setSocketOptions}.
+     * Connects to the first address of the endpoint that accepts a connection, and applies {@link
+     * #setSocketOptions}.
      *
      * @throws IOException if none does
      */

@@ -2,9 +2,11 @@ package io.quorate.gateway;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.AutoClose;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,7 +18,11 @@ import java.nio.channels.SocketChannel;
 /** Tests that channels and buffers are released when a relayed connection ends abnormally. */
 @Timeout(60)
 class RelayThreadTest {
-    @AutoClose private final ServerSocketChannel listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    @AutoClose
+    private final ServerSocketChannel listener =
+            ServerSocketChannel.open()
+                    .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+
     @AutoClose private final SocketChannel client = SocketChannel.open(listener.getLocalAddress());
     @AutoClose private final SocketChannel clientSide = listener.accept();
     @AutoClose private final SocketChannel server = SocketChannel.open(listener.getLocalAddress());

@@ -26,7 +26,9 @@ public final class CapturedLog extends Handler implements AutoCloseable {
     @Override
     public void publish(LogRecord record) {
         Object[] parameters = record.getParameters();
-        if (parameters != null && parameters.length == 1 && parameters[0] instanceof Map<?, ?> fields) {
+        if (parameters != null
+                && parameters.length == 1
+                && parameters[0] instanceof Map<?, ?> fields) {
             fieldsByMessage.put(record.getMessage(), fields);
         }
     }

@@ -1,11 +1,11 @@
 package io.quorate.api.tls;
 
-import java.net.InetAddress;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.api.tls.x509.HostNameMatcher;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,8 +22,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /**
  * A trust manager that adds etcd's checks to chain validation. Every certificate must match the
  * allowed common names or hosts. A client certificate must also not be revoked. On peer listeners,
- * which use sockets instead of an {@link SSLEngine}, and on metrics listeners, it must match the client's address; as in etcd,
- * client listeners do not check this. A failed check aborts the handshake.
+ * which use sockets instead of an {@link SSLEngine}, and on metrics listeners, it must match the
+ * client's address; as in etcd, client listeners do not check this. A failed check aborts the
+ * handshake.
  */
 final class PeerCertificatePolicy extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
@@ -36,7 +37,8 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
      * @param delegate validates certificate chains and the host names of servers
      * @param engineChecksAddress whether the address check also applies to an {@link SSLEngine}
      */
-    PeerCertificatePolicy(X509ExtendedTrustManager delegate, TlsConfig config, boolean engineChecksAddress) {
+    PeerCertificatePolicy(
+            X509ExtendedTrustManager delegate, TlsConfig config, boolean engineChecksAddress) {
         this.delegate = delegate;
         this.config = config;
         this.engineChecksAddress = engineChecksAddress;
@@ -106,7 +108,8 @@ final class PeerCertificatePolicy extends X509ExtendedTrustManager {
         throw new CertificateException("client certificate authentication failed");
     }
 
-    private void checkClientAddress(X509Certificate certificate, InetAddress address) throws CertificateException {
+    private void checkClientAddress(X509Certificate certificate, InetAddress address)
+            throws CertificateException {
         if (config.skipClientSanVerification()) return;
         String error = HostNameMatcher.clientAddressError(certificate, address);
         if (!error.isEmpty()) throw new CertificateException(error);

@@ -84,8 +84,8 @@ public final class TlsContexts {
     /**
      * Returns a copy whose {@link #listenerContext} also matches a client certificate against the
      * client's IP address, as etcd's metrics listeners do, unless {@link
-     * TlsConfig#skipClientSanVerification} is set. The peer host of each engine must be an IP address,
-     * or its peer port -1 for a Unix domain socket.
+     * TlsConfig#skipClientSanVerification} is set. The peer host of each engine must be an IP
+     * address, or its peer port -1 for a Unix domain socket.
      */
     public TlsContexts withClientAddressCheck() {
         return new TlsContexts(this);

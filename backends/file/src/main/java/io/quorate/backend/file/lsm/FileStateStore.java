@@ -296,25 +296,27 @@ public final class FileStateStore implements StateStore {
     private void stallIfNeeded() {
         boolean interrupted = false;
         try {
-        synchronized (lock) {
-            boolean retried = false;
-            while (currentVersion().frozenMemoryBytes()
-                    > MAX_FROZEN_MEMTABLES * settings.memtableBytes()) {
-                if (!flushing) {
-                    if (retried && flushFailure != null) throw withCallerStackTrace(flushFailure);
-                    retried = true;
-                    scheduleFlush();
-                }
-                try {
-                    lock.wait();
-                } catch (InterruptedException e) {
-                    interrupted = true;
+            synchronized (lock) {
+                boolean retried = false;
+                while (currentVersion().frozenMemoryBytes()
+                        > MAX_FROZEN_MEMTABLES * settings.memtableBytes()) {
+                    if (!flushing) {
+                        if (retried && flushFailure != null) {
+                            throw withCallerStackTrace(flushFailure);
+                        }
+                        retried = true;
+                        scheduleFlush();
+                    }
+                    try {
+                        lock.wait();
+                    } catch (InterruptedException e) {
+                        interrupted = true;
+                    }
                 }
             }
-        }
         } finally {
-        if (interrupted) Thread.currentThread().interrupt();
-}
+            if (interrupted) Thread.currentThread().interrupt();
+        }
     }
 
     /** Wraps the flush thread's failure so that it carries the caller's stack trace. */

@@ -1,8 +1,5 @@
 package io.quorate.backend.file.wal;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -30,7 +27,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /** Tests the growth and recycling of WAL segments, including across restarts. */
@@ -74,28 +74,36 @@ class SegmentPreallocatorTest {
     @Timeout(60)
     void interruptedThreadBlocksUntilPreparationEnds() throws Exception {
         CompletableFuture<Void> diskResponds = new CompletableFuture<>();
-        FileIo slowIo = (FileIo) Proxy.newProxyInstance(FileIo.class.getClassLoader(), new Class<?>[] {FileIo.class},
-                (proxy, method, arguments) -> {
-                    diskResponds.join();
-                    throw new IOException("injected failure");
+        FileIo slowIo =
+                (FileIo)
+                        Proxy.newProxyInstance(
+                                FileIo.class.getClassLoader(),
+                                new Class<?>[] {FileIo.class},
+                                (proxy, method, arguments) -> {
+                                    diskResponds.join();
+                                    throw new IOException("injected failure");
+                                });
+        SegmentPreallocator preallocator =
+                new SegmentPreallocator(slowIo, directory, 1024, 0, 1, failure -> {});
+        FutureTask<Boolean> take =
+                new FutureTask<>(() -> {
+                    Thread.currentThread().interrupt();
+                    assertThrows(StorageException.class, () -> preallocator.take(100));
+                    return Thread.interrupted();
                 });
-        SegmentPreallocator preallocator = new SegmentPreallocator(slowIo, directory, 1024, 0, 1, failure -> {});
-        FutureTask<Boolean> take = new FutureTask<>(() -> {
-            Thread.currentThread().interrupt();
-            assertThrows(StorageException.class, () -> preallocator.take(100));
-            return Thread.interrupted();
-        });
         AtomicInteger interruptCount = new AtomicInteger();
-        Thread taker = new Thread(take) {
-            @Override
-            public void interrupt() {
-                interruptCount.incrementAndGet();
-                super.interrupt();
-            }
-        };
+        Thread taker =
+                new Thread(take) {
+                    @Override
+                    public void interrupt() {
+                        interruptCount.incrementAndGet();
+                        super.interrupt();
+                    }
+                };
         taker.start();
         // A thread that spins restores its interrupt status in every iteration.
-        while (interruptCount.get() < 3 && (taker.getState() != Thread.State.WAITING || taker.isInterrupted())) {
+        while (interruptCount.get() < 3
+                && (taker.getState() != Thread.State.WAITING || taker.isInterrupted())) {
             Thread.yield();
         }
         diskResponds.complete(null);

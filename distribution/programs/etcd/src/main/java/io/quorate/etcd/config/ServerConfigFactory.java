@@ -353,7 +353,12 @@ public final class ServerConfigFactory {
     private Security buildSecurityConfig(TlsPolicy tlsPolicy) {
         long validityYears = values.integer("self-signed-cert-validity");
         return new Security(
-                tlsConfig("", "client-crl-file", List.of(), "client-cert-allowed-hostname", values.bool(ServerFlags.CLIENT_SKIP_SAN_VERIFICATION.name())),
+                tlsConfig(
+                        "",
+                        "client-crl-file",
+                        List.of(),
+                        "client-cert-allowed-hostname",
+                        values.bool(ServerFlags.CLIENT_SKIP_SAN_VERIFICATION.name())),
                 values.bool("auto-tls"),
                 peerTlsConfig(),
                 values.bool("peer-auto-tls"),

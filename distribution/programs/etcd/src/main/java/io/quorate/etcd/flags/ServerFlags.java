@@ -30,7 +30,16 @@ public final class ServerFlags {
                     .toList();
 
     /** An option that, as in etcd, exists only in the configuration file. Its name is its key. */
-    public static final ServerFlag CLIENT_SKIP_SAN_VERIFICATION = ServerFlag.of("client-transport-security.skip-client-san-verification", Section.SECURITY, Type.BOOL, "false", "", Support.SUPPORTED, "", "");
+    public static final ServerFlag CLIENT_SKIP_SAN_VERIFICATION =
+            ServerFlag.of(
+                    "client-transport-security.skip-client-san-verification",
+                    Section.SECURITY,
+                    Type.BOOL,
+                    "false",
+                    "",
+                    Support.SUPPORTED,
+                    "",
+                    "");
 
     private static final Map<String, ServerFlag> BY_NAME = indexByName();
 

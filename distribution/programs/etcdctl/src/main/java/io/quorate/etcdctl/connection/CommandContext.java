@@ -167,11 +167,13 @@ public final class CommandContext {
         // As in etcd, a token takes precedence over --user and --password.
         String token = flags.getString("auth-jwt-token");
         Optional<ClientConfig.Credentials> credentials =
-                !token.isEmpty() ? Optional.empty() : CredentialPrompt.resolve(
-                        flags.getString("user"),
-                        flags.getString("password"),
-                        "Password: ",
-                        terminal);
+                !token.isEmpty()
+                        ? Optional.empty()
+                        : CredentialPrompt.resolve(
+                                flags.getString("user"),
+                                flags.getString("password"),
+                                "Password: ",
+                                terminal);
         ClientConfig config =
                 ClientConfig.of("127.0.0.1:2379")
                         .withTimeouts(flags.getDuration("dial-timeout"), Duration.ZERO)

@@ -1,6 +1,5 @@
 package io.quorate.e2e.packaging;
 
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,6 +17,7 @@ import io.quorate.e2e.framework.Members;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -146,8 +146,15 @@ final class StartScriptIT {
 
     /** The JDK is a script that prints its arguments, and that creates the cache when asked to. */
     @ParameterizedTest
-    @CsvSource({"etcd, lib/guava-1.jar", "etcdctl, lib/guava-1.jar", "etcd, lib/added-1.jar", "etcd, jdk/release", "etcd, jdk/bin/java"})
-    void aotCacheIsIgnoredAfterAChangeThatKeepsSizeAndTimestamp(String program, String file) throws Exception {
+    @CsvSource({
+        "etcd, lib/guava-1.jar",
+        "etcdctl, lib/guava-1.jar",
+        "etcd, lib/added-1.jar",
+        "etcd, jdk/release",
+        "etcd, jdk/bin/java"
+    })
+    void aotCacheIsIgnoredAfterAChangeThatKeepsSizeAndTimestamp(String program, String file)
+            throws Exception {
         String script =
                 """
                 cd "$2"
@@ -173,7 +180,16 @@ final class StartScriptIT {
                 "bin/$3"
                 """;
 
-        List<String> firstOptions = shell(script, Map.of(), Binaries.home(), members.newDirectory("home"), program, file).lines().toList();
+        List<String> firstOptions =
+                shell(
+                                script,
+                                Map.of(),
+                                Binaries.home(),
+                                members.newDirectory("home"),
+                                program,
+                                file)
+                        .lines()
+                        .toList();
 
         assertTrue(firstOptions.get(0).startsWith("-XX:AOTCache="), firstOptions::toString);
         assertFalse(firstOptions.get(1).startsWith("-XX:AOTCache="), firstOptions::toString);

@@ -1,7 +1,5 @@
 package io.quorate.e2e.security;
 
-import io.quorate.e2e.framework.Exec;
-import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -32,6 +30,7 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
+import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ProxyProcess;
@@ -51,6 +50,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
@@ -105,19 +105,31 @@ final class SecurityIT {
     void etcdctlAuthenticatesWithGivenJwtInsteadOfUser() throws Exception {
         Path key = Files.writeString(members.newDirectory("keys").resolve("key"), "k".repeat(32));
         Member member =
-                members.start("m", Binaries.quorate(), "--bcrypt-cost=4",
+                members.start(
+                        "m",
+                        Binaries.quorate(),
+                        "--bcrypt-cost=4",
                         "--auth-token=jwt,sign-method=HS256,ttl=1h,priv-key=" + key);
         enableAuth(member);
         String token = login(member, "root", "pw");
 
         for (Path etcdctl : List.of(Binaries.etcdctl37(), Binaries.quorateEtcdctl())) {
-            List<String> command = List.of(etcdctl.toString(), "--endpoints=" + member.endpoint(),
-                    "--command-timeout=60s", "--dial-timeout=60s", "--user=nobody", "put", "k", "v");
+            List<String> command =
+                    List.of(
+                            etcdctl.toString(),
+                            "--endpoints=" + member.endpoint(),
+                            "--command-timeout=60s",
+                            "--dial-timeout=60s",
+                            "--user=nobody",
+                            "put",
+                            "k",
+                            "v");
             Exec.Result accepted = Exec.run(command, Map.of("ETCDCTL_AUTH_JWT_TOKEN", token), "");
             assertEquals("OK\n", accepted.stdout(), accepted::toString);
             Exec.Result rejected = Exec.run(command, Map.of("ETCDCTL_AUTH_JWT_TOKEN", "x"), "");
             assertEquals(1, rejected.exitCode(), rejected::toString);
-            assertContains("Error: etcdserver: invalid auth token", rejected.stderr(), etcdctl.toString());
+            assertContains(
+                    "Error: etcdserver: invalid auth token", rejected.stderr(), etcdctl.toString());
         }
     }
 

@@ -149,8 +149,18 @@ final class TlsIT {
                   key-file: %s
                   trusted-ca-file: %s
                   skip-client-san-verification: %s
-                """.formatted(member.dataDir(), member.peerUrl(), clientUrl, metricsUrl, ca.certificate("local"), ca.key("local"), ca.ca(), skip);
-        member.addFlags("--config-file=" + Files.writeString(directory.resolve("etcd.yml"), config));
+                """
+                        .formatted(
+                                member.dataDir(),
+                                member.peerUrl(),
+                                clientUrl,
+                                metricsUrl,
+                                ca.certificate("local"),
+                                ca.key("local"),
+                                ca.ca(),
+                                skip);
+        member.addFlags(
+                "--config-file=" + Files.writeString(directory.resolve("etcd.yml"), config));
         member.start();
 
         assertTrue(canFetchMetrics(clientUrl, ca, "remote"));
@@ -160,7 +170,20 @@ final class TlsIT {
     }
 
     private static boolean canFetchMetrics(String url, Certificates ca, String name) {
-        List<String> command = List.of("curl", "--silent", "--fail", "--noproxy", "*", "--cacert", ca.ca(), "--cert", ca.certificate(name), "--key", ca.key(name), url + "/metrics");
+        List<String> command =
+                List.of(
+                        "curl",
+                        "--silent",
+                        "--fail",
+                        "--noproxy",
+                        "*",
+                        "--cacert",
+                        ca.ca(),
+                        "--cert",
+                        ca.certificate(name),
+                        "--key",
+                        ca.key(name),
+                        url + "/metrics");
         return Exec.run(command, Map.of(), "").exitCode() == 0;
     }
 

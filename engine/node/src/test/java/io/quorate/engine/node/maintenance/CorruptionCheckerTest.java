@@ -1,9 +1,9 @@
 package io.quorate.engine.node.maintenance;
 
-import io.quorate.engine.node.CapturedLog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.engine.node.CapturedLog;
 import io.quorate.engine.node.maintenance.PeerHashes.Available;
 import io.quorate.engine.node.maintenance.PeerHashes.PeerHash;
 import io.quorate.engine.node.maintenance.PeerHashes.Unavailable;
@@ -123,7 +123,8 @@ class CorruptionCheckerTest {
         setPeerResponses(10, new Available(2, new KvHash(8, 3, 10, 10)));
         try (CapturedLog log = new CapturedLog()) {
             checker.periodicCheck();
-            assertEquals(7L, log.field("same compact revision then hashes must match", "leader-hash"));
+            assertEquals(
+                    7L, log.field("same compact revision then hashes must match", "leader-hash"));
         }
     }
 

@@ -1,6 +1,5 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.api.tls.TlsContexts;
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -17,6 +16,7 @@ import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.accept.GatedConnectionSelector;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 
@@ -129,7 +129,12 @@ public final class ClientListeners implements AutoCloseable {
         HttpRouting.Builder routing = HttpRouting.builder();
         services.addClientRoutes(routing);
         return listen(
-                url, tls.client(), routing, Optional.of(services.httpHandler()), List.of(), lifecycle.ready());
+                url,
+                tls.client(),
+                routing,
+                Optional.of(services.httpHandler()),
+                List.of(),
+                lifecycle.ready());
     }
 
     /**
@@ -204,8 +209,8 @@ public final class ClientListeners implements AutoCloseable {
         HttpListener listener =
                 listen(
                         url,
- tls.client().map(TlsContexts::withClientAddressCheck),
- routing,
+                        tls.client().map(TlsContexts::withClientAddressCheck),
+                        routing,
                         Optional.of(HttpHandler.NONE),
                         List.of(),
                         CompletableFuture.completedFuture(null));

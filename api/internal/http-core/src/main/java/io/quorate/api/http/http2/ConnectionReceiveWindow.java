@@ -5,8 +5,9 @@ import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
 /**
- * The inbound flow-control window of a connection (RFC 9113 §6.9). It is replenished without waiting
- * for the data to be consumed, so it bounds only the data in flight. Confined to the reader thread.
+ * The inbound flow-control window of a connection (RFC 9113 §6.9). It is replenished without
+ * waiting for the data to be consumed, so it bounds only the data in flight. Confined to the reader
+ * thread.
  */
 public final class ConnectionReceiveWindow {
     /** A WINDOW_UPDATE is sent once the window size divided by this value has been received. */
@@ -22,7 +23,10 @@ public final class ConnectionReceiveWindow {
         this.windowBytes = windowBytes;
     }
 
-    /** Grows the window from the protocol's default to its configured size. Call once, after queuing the initial SETTINGS. */
+    /**
+     * Grows the window from the protocol's default to its configured size. Call once, after queuing
+     * the initial SETTINGS.
+     */
     public void open() {
         int increment = windowBytes - Http2Frames.DEFAULT_WINDOW_BYTES;
         if (increment > 0) {
@@ -40,7 +44,8 @@ public final class ConnectionReceiveWindow {
     public void consume(int length) throws Http2ConnectionException {
         availableBytes -= length;
         if (availableBytes < 0) {
-            throw new Http2ConnectionException(Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA exceeds the connection window");
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FLOW_CONTROL_ERROR, "DATA exceeds the connection window");
         }
         unacknowledgedBytes += length;
         if (unacknowledgedBytes >= windowBytes / WINDOW_UPDATE_DIVISOR) {

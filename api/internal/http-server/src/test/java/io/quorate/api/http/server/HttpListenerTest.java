@@ -1,11 +1,5 @@
 package io.quorate.api.http.server;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.io.OutputStream;
-import java.io.DataInputStream;
-import java.util.ArrayList;
-import java.util.HexFormat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,8 +21,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -36,6 +34,8 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -112,24 +112,42 @@ final class HttpListenerTest {
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
     @Timeout(60)
-    void http2StreamIsResetOnlyIfTheResponseIsIncomplete(boolean fails, boolean chunked) throws Exception {
-        HttpRouting.Builder routing = HttpRouting.builder().get("/", (ignored, response) -> {
-            if (!chunked) response.contentLength(2);
-            OutputStream body = response.outputStream();
-            body.write('o');
-            body.flush();
-            if (fails) throw new IllegalStateException("injected failure");
-            body.write('k');
-            body.close();
-        });
+    void http2StreamIsResetOnlyIfTheResponseIsIncomplete(boolean fails, boolean chunked)
+            throws Exception {
+        HttpRouting.Builder routing =
+                HttpRouting.builder()
+                        .get(
+                                "/",
+                                (ignored, response) -> {
+                                    if (!chunked) response.contentLength(2);
+                                    OutputStream body = response.outputStream();
+                                    body.write('o');
+                                    body.flush();
+                                    if (fails) throw new IllegalStateException("injected failure");
+                                    body.write('k');
+                                    body.close();
+                                });
         List<GrpcEndpoint> endpoints = new ArrayList<>();
-        try (HttpListener listener = HttpListener.start(MemberUrl.parse("http://127.0.0.1:0"), routing, Optional.empty(), false,
-                config -> endpoints.add(GrpcEndpoint.install(config, List.of(), Optional.of(HttpHandler.NONE), GrpcServerSettings.DEFAULTS, TrafficListener.NONE)));
+        try (HttpListener listener =
+                        HttpListener.start(
+                                MemberUrl.parse("http://127.0.0.1:0"),
+                                routing,
+                                Optional.empty(),
+                                false,
+                                config ->
+                                        endpoints.add(
+                                                GrpcEndpoint.install(
+                                                        config,
+                                                        List.of(),
+                                                        Optional.of(HttpHandler.NONE),
+                                                        GrpcServerSettings.DEFAULTS,
+                                                        TrafficListener.NONE)));
                 Socket client = new Socket("127.0.0.1", listener.boundUrl().port())) {
             client.setSoTimeout(50_000);
             write(client, Http2ConnectionSelector.PREFACE + "\0\0\0\4\0\0\0\0\0");
             // HEADERS with END_STREAM on stream 1: GET, http, path "/", authority "a".
-            client.getOutputStream().write(HexFormat.of().parseHex("000006010500000001828684010161"));
+            client.getOutputStream()
+                    .write(HexFormat.of().parseHex("000006010500000001828684010161"));
 
             assertEquals(fails ? "RST_STREAM 2" : "END_STREAM", readUntilStreamCloses(client));
         } finally {

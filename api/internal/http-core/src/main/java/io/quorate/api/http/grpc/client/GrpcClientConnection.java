@@ -1,6 +1,5 @@
 package io.quorate.api.http.grpc.client;
 
-import io.quorate.api.http.http2.ConnectionReceiveWindow;
 import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
 
 import io.grpc.CallOptions;
@@ -14,6 +13,7 @@ import io.quorate.api.http.grpc.ReassemblyBudget;
 import io.quorate.api.http.hpack.HpackDecoder;
 import io.quorate.api.http.hpack.ReceivedHeaders;
 import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.http.http2.ConnectionReceiveWindow;
 import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.KeepAliveManager;
 import io.quorate.api.http.http2.OutboundStream;
@@ -154,7 +154,8 @@ public final class GrpcClientConnection extends Channel {
         this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
         this.headerAssembler =
                 new HeaderBlockAssembler(
-                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES, this::onHeaderBlock);
+                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES,
+                        this::onHeaderBlock);
         this.receiveWindow = new ConnectionReceiveWindow(writer, settings.connectionWindowBytes());
         this.lastReadNanos = ticker.nanoTime();
         this.keepAlive =
@@ -267,7 +268,8 @@ public final class GrpcClientConnection extends Channel {
         switch (type) {
             case Http2Frames.DATA -> onData(flags, streamId, payload, offset, length);
             case Http2Frames.HEADERS -> onHeaders(flags, streamId, payload, offset, length);
-            case Http2Frames.CONTINUATION -> headerAssembler.onContinuation(flags, payload, offset, length);
+            case Http2Frames.CONTINUATION ->
+                    headerAssembler.onContinuation(flags, payload, offset, length);
             case Http2Frames.RST_STREAM -> onRstStream(streamId, payload, offset, length);
             case Http2Frames.SETTINGS -> onSettings(flags, streamId, payload, offset, length);
             case Http2Frames.PUSH_PROMISE ->

@@ -1,6 +1,5 @@
 package io.quorate.api.http.grpc.server;
 
-import io.quorate.api.http.http2.ConnectionReceiveWindow;
 import static io.quorate.api.http.http2.frame.Http2FrameValidator.PRIORITY_BYTES;
 import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
 
@@ -19,6 +18,7 @@ import io.quorate.api.http.grpc.ReassemblyBudget;
 import io.quorate.api.http.hpack.HpackDecoder;
 import io.quorate.api.http.hpack.ReceivedHeaders;
 import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.http.http2.ConnectionReceiveWindow;
 import io.quorate.api.http.http2.FloodGuard;
 import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.KeepAliveManager;
@@ -165,7 +165,8 @@ public final class GrpcServerConnection {
         this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
         this.headerAssembler =
                 new HeaderBlockAssembler(
-                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES, this::onHeaderBlock);
+                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES,
+                        this::onHeaderBlock);
         this.receiveWindow = new ConnectionReceiveWindow(writer, settings.connectionWindowBytes());
         Deadline.Ticker ticker = server.ticker();
         long floodIntervalNanos = settings.floodInterval().toNanos();
@@ -255,7 +256,8 @@ public final class GrpcServerConnection {
         switch (type) {
             case Http2Frames.DATA -> onData(flags, streamId, payload, offset, length);
             case Http2Frames.HEADERS -> onHeaders(flags, streamId, payload, offset, length);
-            case Http2Frames.CONTINUATION -> headerAssembler.onContinuation(flags, payload, offset, length);
+            case Http2Frames.CONTINUATION ->
+                    headerAssembler.onContinuation(flags, payload, offset, length);
             case Http2Frames.PRIORITY -> onPriority(streamId, payload, offset, length);
             case Http2Frames.RST_STREAM -> onRstStream(streamId, length);
             case Http2Frames.SETTINGS -> onSettings(flags, streamId, payload, offset, length);

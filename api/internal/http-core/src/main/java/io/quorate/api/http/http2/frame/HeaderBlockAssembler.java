@@ -19,7 +19,8 @@ public final class HeaderBlockAssembler {
     /** Receives complete header blocks. */
     public interface Listener {
         /** Handles a header block. The bytes are valid only during the call. */
-        void onHeaderBlock(int streamId, boolean endStream, byte[] bytes, int offset, int length) throws Http2ConnectionException;
+        void onHeaderBlock(int streamId, boolean endStream, byte[] bytes, int offset, int length)
+                throws Http2ConnectionException;
     }
 
     private final int maxBytes;
@@ -50,7 +51,8 @@ public final class HeaderBlockAssembler {
     }
 
     /** Handles the fragment of a HEADERS frame, without padding and priority fields. */
-    public void onHeaders(int flags, int frameStreamId, byte[] source, int offset, int count) throws Http2ConnectionException {
+    public void onHeaders(int flags, int frameStreamId, byte[] source, int offset, int count)
+            throws Http2ConnectionException {
         endStream = (flags & Http2Frames.FLAG_END_STREAM) != 0;
         if ((flags & Http2Frames.FLAG_END_HEADERS) != 0) {
             listener.onHeaderBlock(frameStreamId, endStream, source, offset, count);
@@ -63,7 +65,8 @@ public final class HeaderBlockAssembler {
     }
 
     /** Handles the payload of a CONTINUATION frame. */
-    public void onContinuation(int flags, byte[] source, int offset, int count) throws Http2ConnectionException {
+    public void onContinuation(int flags, byte[] source, int offset, int count)
+            throws Http2ConnectionException {
         if (streamId == 0) throw protocolError("CONTINUATION without HEADERS");
         add(source, offset, count);
         if ((flags & Http2Frames.FLAG_END_HEADERS) == 0) return;
