@@ -13,7 +13,7 @@
   <description>The composition root: assembles a member from its configuration and plugins, and provides the offline data directory tools.</description>
 
   <properties>
-    <!-- Tests capture the output of System.Logger, and use our client to call members. -->
+    <!-- Tests capture the output of System.Logger, and use the Java client to send requests. -->
     <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} --add-modules java.logging --add-reads io.quorate.engine.server=java.logging,io.quorate.api.client</test.jvm.args>
   </properties>
 

@@ -21,7 +21,7 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-common</artifactId>
     </dependency>
-    <!-- Browser libraries. The three files that the console uses are copied into our jar. -->
+    <!-- Browser libraries. The three files that the console uses are copied into this module's jar. -->
     <dependency>
       <groupId>org.mvnpm</groupId>
       <artifactId>htm</artifactId>
@@ -77,7 +77,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- These files let the SBOM list the libraries bundled in our jar. -->
+            <!-- These files let the SBOM list the libraries bundled in this module's jar. -->
             <id>library-metadata</id>
             <phase>generate-resources</phase>
             <goals>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Creates src/test/resources/etcd-VERSION.zip: the data directory of a real etcd after a mix of v2 operations.
+# Creates src/test/resources/etcd-VERSION.zip: the data directory of upstream etcd after a mix of v2 operations.
 #
 #   make-datadir.sh ETCD VERSION [FLAG...]     example: make-datadir.sh /usr/bin/etcd 3.4.23 --enable-v2
 #

@@ -82,8 +82,8 @@ function Layout({ session }) {
 }
 
 function handleShortcut(event, screens) {
-  const typing = event.target.closest('input, textarea, select, dialog, form');
-  if (typing || event.ctrlKey || event.metaKey || event.altKey) return;
+  const isTyping = event.target.closest('input, textarea, select, dialog, form');
+  if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   if (screens[event.key - 1]) navigate(screens[event.key - 1].name);
   if (event.key === '/') {
     event.preventDefault();

@@ -37,7 +37,7 @@ let points = [];
 let lastSample = null;
 
 async function measure(signal) {
-  const lines = (await query('load', {}, signal)).matchAll(/^(\w+)(\S*) (\S+)$/gm);
+  const lines = (await query('chart-metrics', {}, signal)).matchAll(/^(\w+)(\S*) (\S+)$/gm);
   const now = { time: Date.now() / 1000, series: Array.from(lines, ([, name, labels, value]) => ({ name, labels, value: +value })) };
   if (lastSample && now.time > lastSample.time) {
     const values = CHARTS.map(chart => (now.time - lastSample.time < GAP_SECONDS ? chart.measure(now, lastSample) : null));

@@ -13,7 +13,7 @@ const ICONS = {
   maintenance: `M3 7h10M19 7h2M3 17h2M11 17h10${circle(16, 7, 3)}${circle(8, 17, 3)}`,
   support: `${circle(12, 12, 9)}M12 11v6M12 7v.5`,
   theme: 'M20 14A8.5 8.5 0 1 1 10 4a7 7 0 0 0 10 10z',
-  folder: 'M9 6l6 6-6 6',
+  directory: 'M9 6l6 6-6 6',
   leaf: circle(12, 12, 2),
 };
 

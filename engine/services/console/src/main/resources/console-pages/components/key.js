@@ -45,7 +45,7 @@ function CurrentValue({ name, current, writable, onChange }) {
     <//>
     ${mode === 'delete' && html`
       <${Confirm} title="Delete key" confirmLabel="Delete" danger action=${() => compareAndSwap(name, current, null)} onClose=${done}>
-        <p>This deletes <code>${escapeBytes(name)}</code>, unless it has changed since you initial it. You can restore it from its history
+        <p>This deletes <code>${escapeBytes(name)}</code>, unless it has changed since you loaded it. You can restore it from its history
           until the next compaction.</p>
       <//>`}`;
 }
@@ -77,7 +77,7 @@ function Editor({ name, initial, onDone }) {
       </label>
       <${ErrorMessage} error=${save.error} />
       ${rejectedValue !== null && html`
-        <p>Changes from the current value to yours:</p>
+        <p>Changes from the current value to your version:</p>
         <${Diff} before=${expected.value} after=${rejectedValue} />`}
       <div class="row end">
         <button type="button" onClick=${onDone}>Cancel</button>
@@ -94,8 +94,8 @@ function History({ name, current, rows, next, compacted, writable, more, onChang
   const change = rows[index];
   const [compareWithCurrent, setCompareWithCurrent] = useState(false);
   const versions = useQuery(
-    signal => Promise.all([rows[index + 1], change].map(row => (row ? read(name, row.readAt, signal) : ABSENT))),
-    [change.readAt, rows[index + 1]?.readAt]);
+    signal => Promise.all([rows[index + 1], change].map(row => (row ? read(name, row.readRevision, signal) : ABSENT))),
+    [change.readRevision, rows[index + 1]?.readRevision]);
   const restore = useAction(value => compareAndSwap(name, current, value).then(onChange));
   const caption = rows[index + 1] ? `Changes in revision ${number(change.revision)}` : `Value at revision ${number(change.revision)}`;
   return html`

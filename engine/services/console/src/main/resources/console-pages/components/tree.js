@@ -14,7 +14,7 @@ export function Tree({ prefix, selected, reloadKey }) {
   const item = row => {
     const name = atob(row.key);
     const shared = { key: row.key, name, label: escapeBytes(name.slice(prefix.length)) || '(the prefix itself)', selected };
-    return row.folder ? html`<${Folder} ...${shared} keys=${row.keys} reloadKey=${reloadKey} />` : html`<${Leaf} ...${shared} />`;
+    return row.directory ? html`<${Directory} ...${shared} keys=${row.keys} reloadKey=${reloadKey} />` : html`<${Leaf} ...${shared} />`;
   };
   return html`
     <${QueryResult} result=${pages}>${({ rows, next }) => html`
@@ -23,13 +23,13 @@ export function Tree({ prefix, selected, reloadKey }) {
     <//>`;
 }
 
-function Folder({ name, label, keys, selected, reloadKey }) {
+function Directory({ name, label, keys, selected, reloadKey }) {
   const [open, setOpen] = useState(selected.startsWith(name));
-  useEffect(() => setOpen(was => was || selected.startsWith(name)), [selected]);
+  useEffect(() => setOpen(wasOpen => wasOpen || selected.startsWith(name)), [selected]);
   return html`
     <li>
       <button class="item" aria-expanded=${open} onClick=${() => setOpen(!open)}>
-        <${Icon} name="folder" /><span class="mono grow truncate">${label}</span><small>${number(keys)}</small>
+        <${Icon} name="directory" /><span class="mono grow truncate">${label}</span><small>${number(keys)}</small>
       </button>
       ${open && html`<${Tree} prefix=${name} selected=${selected} reloadKey=${reloadKey} />`}
     </li>`;
@@ -73,7 +73,7 @@ export function SearchResults({ text, values, selected }) {
     ${next && !busy && html`<button class="item more" onClick=${() => setRun({})}>Continue search</button>`}`;
 }
 
-/** Up and Down move the focus. Right expands a folder. Left collapses it, or moves to its parent. */
+/** Up and Down move the focus. Right expands a directory. Left collapses it, or moves to its parent. */
 export function handleArrowKeys(event) {
   const { key, target, currentTarget } = event;
   const rows = [...currentTarget.querySelectorAll('input, a.item, button.item')];

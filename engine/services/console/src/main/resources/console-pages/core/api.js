@@ -26,7 +26,7 @@ async function post(path, body, signal) {
 }
 
 /** Sends one of the console's read-only queries. */
-export const query = async (name, body = {}, signal) => (await post(`ask/${name}`, body, signal)).json();
+export const query = async (name, body = {}, signal) => (await post(`query/${name}`, body, signal)).json();
 
 /** Calls a unary RPC through etcd's JSON API. */
 export const rpc = async (path, body = {}, signal) => (await post(`v3/${path}`, body, signal)).json();

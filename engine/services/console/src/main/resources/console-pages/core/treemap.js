@@ -11,13 +11,13 @@ export function treemap(weights, { x, y, width, height }) {
   while (count < weights.length && worst(weights.slice(0, count + 1)) <= worst(weights.slice(0, count))) count++;
 
   const row = weights.slice(0, count);
-  const thick = thickness(row);
+  const rowThickness = thickness(row);
   const wide = width >= height;
   const boxes = row.map((weight, i) => {
     const offset = (side * sum(row.slice(0, i))) / sum(row);
     const length = (side * weight) / sum(row);
-    return wide ? { x, y: y + offset, width: thick, height: length } : { x: x + offset, y, width: length, height: thick };
+    return wide ? { x, y: y + offset, width: rowThickness, height: length } : { x: x + offset, y, width: length, height: rowThickness };
   });
-  const rest = wide ? { x: x + thick, y, width: width - thick, height } : { x, y: y + thick, width, height: height - thick };
+  const rest = wide ? { x: x + rowThickness, y, width: width - rowThickness, height } : { x, y: y + rowThickness, width, height: height - rowThickness };
   return [...boxes, ...treemap(weights.slice(count), rest)];
 }

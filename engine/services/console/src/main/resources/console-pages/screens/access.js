@@ -38,7 +38,7 @@ function range(from, to) {
 function PermissionCheck({ users }) {
   const [user, setUser] = useState(users[0].name);
   const [key, setKey] = useState('');
-  const { data, error } = useQuery(async signal => key && query('may', { user, key: btoa(fromText(key)) }, signal), [user, key]);
+  const { data, error } = useQuery(async signal => key && query('key-access', { user, key: btoa(fromText(key)) }, signal), [user, key]);
   const decision = operation => data[operation].length
     ? html`<p class="note good"><strong>${user} can ${operation}</strong> this key (granted by ${data[operation].join(', ')}).</p>`
     : html`<p class="note bad"><strong>${user} cannot ${operation}</strong> this key: none of the user's roles permits it.</p>`;

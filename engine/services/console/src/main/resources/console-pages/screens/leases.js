@@ -18,24 +18,24 @@ export default function Leases() {
     <${LeaseTable} />`;
 }
 
-function LockQueue({ name, length, first }) {
-  const election = first.some(entry => entry.value);
-  const rows = first.map((entry, i) => [
-    i ? html`<${Badge}>waiting<//>` : html`<${Badge} tone="good">${election ? 'leader' : 'holder'}<//>`,
+function LockQueue({ name, length, firstWaiters }) {
+  const isElection = firstWaiters.some(entry => entry.value);
+  const rows = firstWaiters.map((entry, i) => [
+    i ? html`<${Badge}>waiting<//>` : html`<${Badge} tone="good">${isElection ? 'leader' : 'holder'}<//>`,
     html`<a class="mono" href=${link('keys', atob(entry.key))}>${escapeBytes(atob(entry.value)) || `lease ${entry.lease}`}</a>`,
-    html`<small>since revision ${number(entry.since)}</small>`,
+    html`<small>since revision ${number(entry.createRevision)}</small>`,
   ]);
-  const summary = html`<small>${election ? 'election' : 'lock'} · ${number(length - 1)} waiting</small>`;
+  const summary = html`<small>${isElection ? 'election' : 'lock'} · ${number(length - 1)} waiting</small>`;
   return html`<${Card} title=${html`<span class="mono">${escapeBytes(name)}</span>`} aside=${summary}><${Table} rows=${rows} /><//>`;
 }
 
 function LeaseTable() {
   const [pageStarts, setPageStarts] = useState([0]);
-  const load = async signal => ({ ...(await query('leases', { from: pageStarts.at(-1) }, signal)), at: performance.now() });
+  const load = async signal => ({ ...(await query('leases', { from: pageStarts.at(-1) }, signal)), loadedAt: performance.now() });
   const result = useQuery(load, [pageStarts], POLL_MILLIS);
   const { data: now = 0 } = useQuery(async () => performance.now(), [], 500);
   const row = ({ id, granted, remaining, keys, firstKeys }) => {
-    const seconds = Math.max(0, remaining - Math.floor(Math.max(0, now - result.data.at) / 1000));
+    const seconds = Math.max(0, remaining - Math.floor(Math.max(0, now - result.data.loadedAt) / 1000));
     return [
       html`<code>${id}</code>`,
       duration(seconds),

@@ -23,18 +23,18 @@ function transferDisabledReason({ members }) {
 
 export default function Maintenance() {
   const result = useQuery(signal => query('cluster', {}, signal), [], 2000);
-  const [open, setOpen] = useState();
+  const [openTask, setOpenTask] = useState();
   const card = (task, status) => html`
     <${Card} title=${task.title}>
       <div class="body stack">
         <p class="muted">${task.disabledReason?.(status) ?? task.description}</p>
-        <div><button disabled=${!!task.disabledReason?.(status)} onClick=${() => setOpen({ ...task, status })}>${task.title}…</button></div>
+        <div><button disabled=${!!task.disabledReason?.(status)} onClick=${() => setOpenTask({ ...task, status })}>${task.title}…</button></div>
       </div>
     <//>`;
   return html`
     <${Heading} title="Maintenance" description="Each operation describes its effect and requires confirmation." />
     <${QueryResult} result=${result}>${({ status }) => html`<div class="grid three">${TASKS.map(task => card(task, status))}</div>`}<//>
-    ${open && html`<${open.Dialog} ...${open.status} dialogProps=${{ title: open.title, onClose: () => setOpen() }} />`}`;
+    ${openTask && html`<${openTask.Dialog} ...${openTask.status} dialogProps=${{ title: openTask.title, onClose: () => setOpenTask() }} />`}`;
 }
 
 function Snapshot({ dialogProps, id, disk }) {
@@ -55,8 +55,8 @@ function Snapshot({ dialogProps, id, disk }) {
 }
 
 function Compaction({ dialogProps, revision, compacted }) {
-  const lowest = Math.max(1, compacted + 1);
-  const [target, setTarget] = useState(Math.min(revision, Math.max(lowest, revision - 1000)));
+  const minRevision = Math.max(1, compacted + 1);
+  const [target, setTarget] = useState(Math.min(revision, Math.max(minRevision, revision - 1000)));
   const compact = async () => {
     await rpc('kv/compaction', { revision: target });
     return `The history before revision ${number(target)} was compacted.`;
@@ -64,7 +64,7 @@ function Compaction({ dialogProps, revision, compacted }) {
   return html`
     <${Confirm} ...${dialogProps} confirmLabel="Compact" danger action=${compact}>
       <label>Oldest revision to keep (current revision: ${number(revision)})
-        <input type="number" required min=${lowest} max=${revision} value=${target} onInput=${event => setTarget(event.target.value)} />
+        <input type="number" required min=${minRevision} max=${revision} value=${target} onInput=${event => setTarget(event.target.value)} />
       </label>
       <p>This discards all history before revision ${number(target)} on all members. Current values are kept. Watches at earlier
         revisions are canceled. <strong>This cannot be undone.</strong></p>

@@ -5,9 +5,9 @@ import { html, link, useQuery, useState } from '../core/hooks.js';
 import { Card, Heading, Meter, QueryResult, SegmentedControl, Table } from '../components/common.js';
 
 const METRICS = {
-  Bytes: { endpoint: 'large', by: 'bytes', noun: 'key', description: 'Size of keys and current values. Sizes marked ≈ are estimated from a sample.' },
-  Keys: { endpoint: 'large', by: 'count', noun: 'key', description: 'Exact number of keys.' },
-  Writes: { endpoint: 'busy', by: 'count', noun: 'change', pollMillis: 3000, description: 'Distribution of the last 10,000 changes.' },
+  Bytes: { endpoint: 'large-prefixes', by: 'bytes', noun: 'key', description: 'Size of keys and current values. Sizes marked ≈ are estimated from a sample.' },
+  Keys: { endpoint: 'large-prefixes', by: 'count', noun: 'key', description: 'Exact number of keys.' },
+  Writes: { endpoint: 'busy-prefixes', by: 'count', noun: 'change', pollMillis: 3000, description: 'Distribution of the last 10,000 changes.' },
 };
 const HUES = [280, 190, 245, 65, 340, 150, 25, 310];
 
@@ -31,12 +31,12 @@ export default function Prefixes({ keyOrPrefix: prefix }) {
 function Treemap({ rows, total, prefix, by, noun }) {
   const tiles = rows.map(row => ({
     weight: row[by],
-    href: link(row.folder ? 'prefixes' : 'keys', atob(row.key)),
+    href: link(row.directory ? 'prefixes' : 'keys', atob(row.key)),
     label: escapeBytes(atob(row.key).slice(prefix.length) || prefix),
     count: pluralize(row.count, noun),
     bytes: (row.estimated ? '≈ ' : '') + size(row.bytes),
   })).sort((a, b) => b.weight - a.weight);
-  const omitted = rows.reduce((left, row) => left - row.count, total);
+  const omitted = rows.reduce((remaining, row) => remaining - row.count, total);
   const aspect = innerWidth > 800 ? 2.5 : 1;
   const boxes = treemap(tiles.map(tile => tile.weight), { x: 0, y: 0, width: 100 * aspect, height: 100 });
   const position = ({ x, y, width, height }) => ({ left: `${x / aspect}%`, top: `${y}%`, width: `${width / aspect}%`, height: `${height}%` });

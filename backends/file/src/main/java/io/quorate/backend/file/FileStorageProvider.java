@@ -10,8 +10,8 @@ import io.quorate.spi.storage.StorageProvider;
 import java.util.Set;
 
 /**
- * The default storage backend: a segmented write-ahead log for Raft and an LSM tree for the state,
- * both with checksums.
+ * The default storage backend: a segmented write-ahead log for Raft and an LSM tree for the state
+ * store, both with checksums.
  */
 public final class FileStorageProvider implements StorageProvider {
     public static final String NAME = "file";

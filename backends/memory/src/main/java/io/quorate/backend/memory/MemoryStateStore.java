@@ -304,10 +304,10 @@ final class MemoryStateStore implements StateStore {
         }
 
         private void requireAscending(int id, byte[] key) {
-            boolean ascends =
+            boolean isAscending =
                     id > lastKeyspaceId
                             || id == lastKeyspaceId && Arrays.compareUnsigned(key, lastKey) > 0;
-            if (!ascends) {
+            if (!isAscending) {
                 throw new IllegalArgumentException(
                         "keyspace IDs and keys must be in ascending order");
             }

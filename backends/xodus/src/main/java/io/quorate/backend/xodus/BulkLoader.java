@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Loads a complete state into a new environment. It uses many transactions, because a single one
- * would have to fit on the heap. Must be used by one thread that is never interrupted.
+ * Loads a complete state store into a new environment. It uses many transactions, because a single
+ * one would have to fit on the heap. Must be used by one thread that is never interrupted.
  */
 final class BulkLoader {
     private static final long BATCH_BYTES = 2 << 20;

@@ -12,7 +12,7 @@ import java.util.zip.CRC32C;
 
 /**
  * The durable end of a Xodus log, with the checksum of its last file up to that point; stored in a
- * {@code .mark} file. On its own, Xodus opens the last valid root that it finds, and so silently
+ * {@code .mark} file. By default, Xodus opens the last valid root that it finds, and so silently
  * falls back to an older one if the newest is corrupt. With a checkpoint, either all acknowledged
  * transactions are present or the open fails.
  *

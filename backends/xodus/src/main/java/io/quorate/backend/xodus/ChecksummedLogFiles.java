@@ -492,8 +492,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     public void syncDirectory() {}
 
     /**
-     * Always fails. Xodus calls this only to discard a corrupt log, which our configuration
-     * disables.
+     * Always fails. Xodus calls this only to discard a corrupt log, which this backend disables.
      */
     @Override
     public void clear() {

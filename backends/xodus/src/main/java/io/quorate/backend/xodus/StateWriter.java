@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Applies changes to the state within one transaction, and tracks the size of the live data. */
+/**
+ * Applies changes to the state store within one transaction, and tracks the size of the live data.
+ */
 final class StateWriter {
     private static final int CLEAR_BATCH_SIZE = 1000;
 

@@ -271,7 +271,7 @@ final class XodusDatabase implements AutoCloseable {
         files.verify();
     }
 
-    /** Asks Xodus to run its background garbage collector. */
+    /** Requests a background garbage collection in Xodus. */
     void collectGarbage() {
         environment.gc();
     }

@@ -1,5 +1,7 @@
 package io.quorate.backend.xodus;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -63,22 +65,20 @@ final class XodusSnapshotInstaller implements SnapshotInstaller {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // writePending() creates the loader
     public synchronized void prepare() {
         requireOpen();
         if (preparedMetadata != null) return;
         preparedMetadata =
                 ioThread.call(() -> {
                     writePending();
-                    return loader.finish(position);
+                    return requireNonNull(loader).finish(position);
                 });
     }
 
     @Override
-    @SuppressWarnings("NullAway") // prepare() sets the loader and the metadata
     public synchronized void commit() {
         prepare();
-        store.switchToDatabase(loader.database(), preparedMetadata);
+        store.switchToDatabase(requireNonNull(loader).database(), requireNonNull(preparedMetadata));
         loader = null;
         markClosed();
     }

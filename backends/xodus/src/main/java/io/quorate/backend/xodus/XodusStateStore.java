@@ -135,7 +135,7 @@ final class XodusStateStore implements StateStore {
                             env, StorageProvider.Part.STATE, settings, failureLatch);
             return new XodusStateStore(env, settings, directoryLock, failureLatch, database);
         } catch (IOException e) {
-            throw StorageException.of("cannot open the state in " + env.directory(), e);
+            throw StorageException.of("cannot open the state store in " + env.directory(), e);
         }
     }
 

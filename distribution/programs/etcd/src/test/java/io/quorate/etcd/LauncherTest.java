@@ -136,7 +136,7 @@ class LauncherTest {
                         + " \\\"acme\\\", but --audit-plugin is \\\"\\\"",
                 "--limits all | --limits: invalid limit \\\"all\\\": expected a scope (user:NAME,"
                         + " role:NAME, prefix:KEY_PREFIX or all) followed by limits, for example"
-                        + " user:alice calls=100 bytes=4MiB open=10",
+                        + " user:alice requests=100 bytes=4MiB concurrency=10",
                 "--feature-gates LeaseCheckpointPersist=true | enabling feature gate"
                         + " LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
             })

@@ -102,7 +102,7 @@ class AuthenticationTest {
     @Test
     @Tag("SE-107")
     void tokensAreIgnoredWhileAuthIsDisabled() {
-        assertEquals(Caller.ANONYMOUS, resolveImmediately("nonsense"));
+        assertEquals(Caller.ANONYMOUS, resolveImmediately("invalid"));
     }
 
     @Test

@@ -94,7 +94,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void memberThatLostItsDataCannotBootstrapAgain() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
-        String message = startError(config("c", "again", false, Cluster.DEFAULT));
+        String message = startError(config("c", "new-data-dir", false, Cluster.DEFAULT));
         assertTrue(message.endsWith(" has already been bootstrapped"), message);
     }
 

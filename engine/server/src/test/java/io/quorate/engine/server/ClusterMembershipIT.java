@@ -154,7 +154,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         restartedRemovedMember.terminated().get(60, TimeUnit.SECONDS);
 
         retryChange(() -> addMember(survivor, peerUrlsByName.get(name).text()));
-        EtcdServer replacement = start(config(name, "again", true, Cluster.DEFAULT));
+        EtcdServer replacement = start(config(name, "new-data-dir", true, Cluster.DEFAULT));
         replacement.ready().get(60, TimeUnit.SECONDS);
         stopped.set(true);
         int writeCount = writer.get(60, TimeUnit.SECONDS);
@@ -275,7 +275,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         learner.ready().get(60, TimeUnit.SECONDS);
         AuthGrpc.AuthBlockingStub auth =
                 AuthGrpc.newBlockingStub(channel(follower)).withDeadlineAfter(60, TimeUnit.SECONDS);
-        for (String user : List.of("root", "somebody")) {
+        for (String user : List.of("root", "alice")) {
             AuthUserAddRequest addRequest =
                     AuthUserAddRequest.newBuilder().setName(user).setPassword("secret").build();
             retryChange(() -> auth.userAdd(addRequest));
@@ -292,9 +292,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         assertRejected(
                 "etcdserver: permission denied",
                 Status.Code.PERMISSION_DENIED,
-                () ->
-                        asUser("somebody", auth, clusterStub(follower))
-                                .memberPromote(promoteRequest));
+                () -> asUser("alice", auth, clusterStub(follower)).memberPromote(promoteRequest));
         retryChange(
                 () -> asUser("root", auth, clusterStub(follower)).memberPromote(promoteRequest));
         await(() -> !learner.node().isLearner());

@@ -231,7 +231,7 @@ class EtcdServerIT {
                                             + " client url "
                                             + tlsUrl));
         }
-        Path missingSocket = directory.resolve("nowhere").resolve("socket");
+        Path missingSocket = directory.resolve("missing").resolve("socket");
         assertEquals(
                 "listen unix " + missingSocket + ": bind: no such file or directory",
                 startError(config("memory", MemberUrl.parseList("unix://" + missingSocket))));

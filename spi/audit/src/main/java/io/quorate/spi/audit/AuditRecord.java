@@ -77,7 +77,7 @@ public record AuditRecord(
             }
             json.add(array.toString());
         }
-        if (omittedTargets > 0) json.add("\"further_targets\":" + omittedTargets);
+        if (omittedTargets > 0) json.add("\"omitted_targets\":" + omittedTargets);
         if (revision != 0) json.add("\"revision\":" + revision);
         writeIfNotEmpty(json, "code", code);
         writeIfNotEmpty(json, "error", error);

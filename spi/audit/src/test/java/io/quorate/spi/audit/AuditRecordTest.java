@@ -19,7 +19,7 @@ class AuditRecordTest {
         assertEquals(
                 "{\"time\":\"1970-01-01T00:00:00Z\",\"user\":\"\\\"\\\\\\b\\f\\n\\r\\t\\u001f</é\","
                         + "\"method\":\"m\",\"targets\":[{\"key\":\"a\",\"range_end\":\"b\"},"
-                        + "{\"user\":\"\"}],\"further_targets\":2,\"revision\":3,\"code\":\"OK\"}",
+                        + "{\"user\":\"\"}],\"omitted_targets\":2,\"revision\":3,\"code\":\"OK\"}",
                 record.toJson());
     }
 }

@@ -156,7 +156,7 @@ class TopicNetworkTest {
     void rejectsJavaDeserialization() throws Exception {
         BlockingQueue<Exception> failures = new LinkedBlockingQueue<>();
         SharedHazelcastCluster.SECOND
-                .<Payload>getTopic("parcels")
+                .<Payload>getTopic("payloads")
                 .addMessageListener(message -> {
                     try {
                         message.getMessageObject();
@@ -165,7 +165,7 @@ class TopicNetworkTest {
                         failures.add(e);
                     }
                 });
-        SharedHazelcastCluster.FIRST.<Payload>getTopic("parcels").publish(new Payload(1));
+        SharedHazelcastCluster.FIRST.<Payload>getTopic("payloads").publish(new Payload(1));
         assertInstanceOf(HazelcastSerializationException.class, failures.take());
     }
 

@@ -31,7 +31,7 @@ import java.util.concurrent.Semaphore;
  * hazelcast} and {@code tcp}. They exchange 300-byte messages and short replies, like an entry and
  * its acknowledgement, and then a snapshot.
  */
-@EnabledIfSystemProperty(named = "transport.figures", matches = "true")
+@EnabledIfSystemProperty(named = "transport.benchmark", matches = "true")
 final class TransportBenchmarkTest {
     private static final int MESSAGE_COUNT = 5_000;
     private static final int SNAPSHOT_MIB = 512;

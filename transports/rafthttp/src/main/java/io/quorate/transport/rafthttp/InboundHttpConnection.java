@@ -190,7 +190,7 @@ final class InboundHttpConnection implements Runnable {
     }
 
     /**
-     * Validates the sender's headers, asks the handler whether to accept it, and returns its member
+     * Validates the sender's headers, lets the handler accept or reject it, and returns its member
      * ID.
      */
     private long validateSender(HttpMessageHead request) throws IOException {

@@ -12,8 +12,8 @@ import java.util.Map;
  * probation queue, and is admitted to the main LRU queue only if it is read again after leaving
  * probation. MVCC compaction and snapshots read every block. Caching those blocks would evict the
  * working set, and they would live just long enough for the garbage collector to copy them, which
- * lengthens GC pauses. A snapshot reads the data twice, so a state that fits in the cache does end
- * up cached.
+ * lengthens GC pauses. A snapshot reads the data twice, so a state store that fits in the cache
+ * does end up cached.
  */
 final class BlockCache {
     private static final int SHARD_COUNT = 16;

@@ -148,7 +148,7 @@ public final class FileStateStore implements StateStore {
             List<SsTable> tables = files.openAll(manifest.tables());
             return new FileStateStore(env, settings, directoryLock, files, manifest, tables);
         } catch (IOException e) {
-            throw StorageException.of("cannot open the state in " + directory, e);
+            throw StorageException.of("cannot open the state store in " + directory, e);
         }
     }
 
@@ -379,7 +379,7 @@ public final class FileStateStore implements StateStore {
             return commitFlush(
                     flushVersion.frozen(), writeTable(flushVersion.frozen()), startEpoch);
         } catch (IOException e) {
-            throw StorageException.of("cannot write the state in " + directory, e);
+            throw StorageException.of("cannot write the state store in " + directory, e);
         } finally {
             flushVersion.resources().release();
         }
@@ -698,7 +698,7 @@ public final class FileStateStore implements StateStore {
             Manifest.read(env.io(), directory);
             for (SsTable table : current.resources().tables()) table.verify();
         } catch (IOException e) {
-            throw markFailed(StorageException.of("cannot read the state in " + directory, e));
+            throw markFailed(StorageException.of("cannot read the state store in " + directory, e));
         } catch (StorageException.FatalException | StorageException.CorruptionException e) {
             throw markFailed(e);
         } finally {

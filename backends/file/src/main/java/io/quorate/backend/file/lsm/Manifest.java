@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The {@code MANIFEST} file, which lists the SSTables that make up the state and records their log
- * position. It is replaced by an atomic rename, which is the commit point of a flush, a compaction
- * or a snapshot install.
+ * The {@code MANIFEST} file, which lists the SSTables that make up the state store and records
+ * their log position. It is replaced by an atomic rename, which is the commit point of a flush, a
+ * compaction or a snapshot install.
  *
  * <p>The layout is big-endian: magic (u64), applied index and term (u64 each), next table ID (u64),
  * live bytes of each of the 256 keyspaces (u64 each), table count (u32), ID and length of each

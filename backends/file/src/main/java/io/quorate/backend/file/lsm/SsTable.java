@@ -119,27 +119,27 @@ final class SsTable {
     }
 
     /** Returns the entry for a key, which may be a tombstone, or null if there is none. */
-    @Nullable Entry find(int keyspace, byte[] readIndexKey) {
+    @Nullable Entry find(int keyspace, byte[] key) {
         KeyspaceIndex keyspaceIndex = keyspaceIndexes[keyspace];
         if (keyspaceIndex == null || keyspaceIndex.firstKeys.length == 0) return null;
-        if (Arrays.compareUnsigned(readIndexKey, keyspaceIndex.lastKey) > 0) return null;
-        int blockIndex = findBlockIndex(keyspaceIndex, readIndexKey);
+        if (Arrays.compareUnsigned(key, keyspaceIndex.lastKey) > 0) return null;
+        int blockIndex = findBlockIndex(keyspaceIndex, key);
         if (blockIndex < 0) return null;
         DataBlock block = readBlock(keyspaceIndex, blockIndex, true);
-        int entryIndex = block.search(readIndexKey);
+        int entryIndex = block.search(key);
         return entryIndex < 0 ? null : new Entry(block, entryIndex, this::readCached);
     }
 
     /**
-     * Returns the index of the last block whose first key is at most {@code readIndexKey}, or -1 if
-     * there is none.
+     * Returns the index of the last block whose first key is at most {@code key}, or -1 if there is
+     * none.
      */
-    private static int findBlockIndex(KeyspaceIndex keyspaceIndex, byte[] readIndexKey) {
+    private static int findBlockIndex(KeyspaceIndex keyspaceIndex, byte[] key) {
         int low = 0;
         int high = keyspaceIndex.firstKeys.length - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            if (Arrays.compareUnsigned(keyspaceIndex.firstKeys[middle], readIndexKey) <= 0) {
+            if (Arrays.compareUnsigned(keyspaceIndex.firstKeys[middle], key) <= 0) {
                 low = middle + 1;
             } else high = middle - 1;
         }
@@ -193,15 +193,14 @@ final class SsTable {
                 for (int entryIndex = 0;
                         entryIndex < block.entryCount();
                         entryIndex++, seenCount++) {
-                    byte[] readIndexKey = block.key(entryIndex);
-                    if (previousKey != null
-                            && Arrays.compareUnsigned(readIndexKey, previousKey) <= 0) {
+                    byte[] key = block.key(entryIndex);
+                    if (previousKey != null && Arrays.compareUnsigned(key, previousKey) <= 0) {
                         throw corruptionError(
                                 path,
                                 "has keys out of order in the block at offset "
                                         + keyspaceIndex.offsets[i]);
                     }
-                    previousKey = readIndexKey;
+                    previousKey = key;
                 }
             }
         }
@@ -289,9 +288,9 @@ final class SsTable {
         requireIndexBytes(buffer, Integer.BYTES);
         int length = buffer.getInt();
         requireIndexBytes(buffer, length);
-        byte[] readIndexKey = new byte[length];
-        buffer.get(readIndexKey);
-        return readIndexKey;
+        byte[] key = new byte[length];
+        buffer.get(key);
+        return key;
     }
 
     private DataBlock readBlock(KeyspaceIndex keyspaceIndex, int blockIndex, boolean fillCache) {

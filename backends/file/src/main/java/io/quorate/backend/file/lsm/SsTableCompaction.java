@@ -71,11 +71,11 @@ final class SsTableCompaction {
         List<SsTable> tables = resources.tables();
         long liveBytes = resources.totalTableLiveBytes();
         long garbageBytes = resources.tableBytes() - liveBytes;
-        boolean mostlyGarbage =
+        boolean isMostlyGarbage =
                 garbageBytes > MIN_GARBAGE_BYTES
                         && garbageBytes > resources.tableBytes() / 2
                         && tables.size() > 1;
-        if (mostlyGarbage && hasSpaceFor.test(liveBytes)) return tables;
+        if (isMostlyGarbage && hasSpaceFor.test(liveBytes)) return tables;
         long[] tableSizes = tables.stream().mapToLong(SsTable::bytes).toArray();
         int count = countTablesToCompact(tableSizes, maxTables);
         return hasSpaceFor.test(Arrays.stream(tableSizes, 0, count).sum())

@@ -1,6 +1,6 @@
 /**
- * The state store, implemented as a log-structured merge (LSM) tree. It has no write-ahead log of
- * its own, because the engine replays lost commits from the Raft log.
+ * The state store, implemented as a log-structured merge (LSM) tree. It has no separate write-ahead
+ * log, because the engine replays lost commits from the Raft log.
  *
  * <p>{@link FileStateStore} is the entry point. Commits update a {@code MemTable}, which a
  * background thread flushes to an immutable SSTable ({@code SsTable}); another thread runs

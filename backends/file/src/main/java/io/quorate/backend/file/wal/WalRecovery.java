@@ -24,7 +24,7 @@ import java.util.Objects;
  * <ol>
  *   <li>The <em>newest</em> segment is the one with the highest ID whose header record is intact.
  *       That header was written only after everything before it had been synced.
- *   <li>The newest segment must not be older or shorter than the {@link WalHeadMarker} says.
+ *   <li>The newest segment must not be older or shorter than the {@link WalHeadMarker} records.
  *   <li>The <em>chain</em> is found by following the previous-segment IDs from the newest segment.
  *       Other segments are unused: they were released by a compaction, or preallocated and never
  *       written.

@@ -70,8 +70,8 @@ final class PolicyFlags {
                             "",
                             Support.SUPPORTED,
                             "Rate and concurrency limits for clients, for example user:alice"
-                                    + " calls=100 bytes=4MiB open=10 (requests per second, bytes per"
-                                    + " second, concurrent requests).",
+                                    + " requests=100 bytes=4MiB concurrency=10 (requests per second,"
+                                    + " bytes per second, concurrent requests).",
                             "Other scopes are role:NAME, prefix:KEY_PREFIX, user:* (each user"
                                     + " separately) and all."));
 

@@ -29,7 +29,7 @@ final class NoisyNeighbourScenario {
     private static final int NEIGHBOUR_CLIENTS = 200;
     private static final int WINDOWS = 5;
     private static final List<String> RATE_LIMIT_COMMAND_PREFIX =
-            List.of("env", "ETCD_LIMITS=prefix:" + PREFIX + " calls=" + RATE_LIMIT);
+            List.of("env", "ETCD_LIMITS=prefix:" + PREFIX + " requests=" + RATE_LIMIT);
 
     private NoisyNeighbourScenario() {}
 

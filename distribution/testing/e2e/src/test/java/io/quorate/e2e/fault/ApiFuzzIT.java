@@ -108,10 +108,10 @@ final class ApiFuzzIT {
                     "GET /v2/stats/leader",
                     "GET /v2/auth/users",
                     "GET /v2/auth/roles",
-                    "POST /console/ask/cluster",
-                    "POST /console/ask/accounts",
-                    "POST /console/ask/leases",
-                    "POST /console/ask/queues");
+                    "POST /console/query/cluster",
+                    "POST /console/query/accounts",
+                    "POST /console/query/leases",
+                    "POST /console/query/queues");
 
     private static final MethodDescriptor.Marshaller<byte[]> RAW_MARSHALLER =
             new MethodDescriptor.Marshaller<>() {

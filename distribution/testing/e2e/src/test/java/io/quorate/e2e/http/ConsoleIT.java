@@ -349,7 +349,7 @@ final class ConsoleIT {
         assertEquals(
                 "kept out",
                 browser.eval(
-                        fetchTemplate.formatted("/console/ask/children", "{}", consoleHeader)));
+                        fetchTemplate.formatted("/console/query/children", "{}", consoleHeader)));
         assertEquals(
                 "kept out",
                 browser.eval(fetchTemplate.formatted("/console/v3/kv/txn", put, consoleHeader)));
@@ -402,7 +402,7 @@ final class ConsoleIT {
             open("keys=/certificates/host-1").awaitText("permission denied");
             browser.awaitCondition(
                     "the request is in the audit log",
-                    () -> isAudited("alice", "/console/ask/history", "host-1"));
+                    () -> isAudited("alice", "/console/query/history", "host-1"));
 
             browser.click("Log out");
             logIn("root", "r").click("Users & roles").type("[aria-label=Key]", "/jobs/0100");
@@ -529,7 +529,7 @@ final class ConsoleIT {
         browser.open("about:blank");
         printLatencies(
                 "list the root of the key tree",
-                () -> jsonClient.post("/console/ask/children", "{}"));
+                () -> jsonClient.post("/console/query/children", "{}"));
         for (int searcherCount : new int[] {3, 0, 3, 0, 3}) {
             AtomicBoolean done = new AtomicBoolean();
             List<Future<?>> searches = new ArrayList<>();
@@ -555,7 +555,7 @@ final class ConsoleIT {
             from =
                     jsonClient
                             .post(
-                                    "/console/ask/search",
+                                    "/console/query/search",
                                     "{'text':'enp6','values':true,'from':'%s'}",
                                     from == null ? "" : from)
                             .get("next");

@@ -182,7 +182,7 @@ final class SecurityIT {
             for (String path : List.of("auth/user/list", "lease/grant", "maintenance/snapshot")) {
                 assertContains(OLD_AUTH_REVISION_ERROR, postV3(member, path, "{}", token), path);
             }
-            for (String path : List.of("ask/support", "v3/maintenance/defragment")) {
+            for (String path : List.of("query/support", "v3/maintenance/defragment")) {
                 String response =
                         sendHttp(
                                 member.clientPort(),
@@ -332,7 +332,7 @@ final class SecurityIT {
                         sendHttp(member.peerPort(), "GET /members", ""),
                         sendHttp(
                                 port,
-                                "POST /console/ask/support",
+                                "POST /console/query/support",
                                 "{}",
                                 sameOriginHeader,
                                 "X-Quorate-Console: 1"))) {

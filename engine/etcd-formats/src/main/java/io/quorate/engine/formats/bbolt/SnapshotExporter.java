@@ -22,8 +22,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Presents a state in etcd's bucket layout. All ten etcd buckets are written, even if they are
- * empty. If the v2 store has data, it is written to two additional buckets, which etcd ignores.
+ * Presents a state store in etcd's bucket layout. All ten etcd buckets are written, even if they
+ * are empty. If the v2 store has data, it is written to two additional buckets, which etcd ignores.
  *
  * <p>Values that etcd stores but this server derives are added: {@code consistent_index} and {@code
  * term} from the view's position, {@code confStateJson} from the members, and {@code

@@ -32,7 +32,7 @@ final class V2Membership {
     private String clusterVersion = "";
 
     /** A member's peer URLs, from its Raft attributes, and the name that it published. */
-    private record Member(Set<String> peerUrls, String parseName) {}
+    private record Member(Set<String> peerUrls, String name) {}
 
     /** Loads a v2 node that is not client data. */
     void loadNode(String path, String value) {
@@ -56,7 +56,7 @@ final class V2Membership {
     private static Member merge(Member first, Member second) {
         return new Member(
                 first.peerUrls.isEmpty() ? second.peerUrls : first.peerUrls,
-                first.parseName.isEmpty() ? second.parseName : first.parseName);
+                first.name.isEmpty() ? second.name : first.name);
     }
 
     /** Returns whether the cluster version is 3 or later. */
@@ -112,7 +112,7 @@ final class V2Membership {
                 if (!exists || isUrlUsedByOtherMember(urls, id)) {
                     yield 0;
                 }
-                members.computeIfPresent(id, (memberId, old) -> new Member(urls, old.parseName));
+                members.computeIfPresent(id, (memberId, old) -> new Member(urls, old.name));
                 yield 1;
             }
             case UNRECOGNIZED ->

@@ -171,7 +171,7 @@ class BoltFileTest {
     @Test
     void openRejectsTruncatedFile() throws IOException {
         byte[] originalBytes = Files.readAllBytes(writeBoltFile(sampleContent()));
-        Path file = directory.resolve("cut.db");
+        Path file = directory.resolve("truncated.db");
         for (int pages = 2; pages < originalBytes.length / 4096; pages++) {
             Files.write(file, Arrays.copyOf(originalBytes, pages * 4096));
             assertOpenFails(StorageException.CorruptionException.class, file, "is truncated");

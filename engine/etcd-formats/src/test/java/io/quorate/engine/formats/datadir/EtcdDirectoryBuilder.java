@@ -21,7 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Writes a data directory in etcd's format, for states that are hard to produce with a real etcd.
+ * Writes a data directory in etcd's format, for states that are hard to produce with upstream etcd.
  */
 final class EtcdDirectoryBuilder {
     private final Path walDirectory;

@@ -28,8 +28,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The snapshot format that etcd members exchange: the v2 store as JSON in the Raft message,
- * followed by a bbolt file.
+ * The snapshot format that upstream etcd members exchange: the v2 store as JSON in the Raft
+ * message, followed by a bbolt file.
  *
  * <p>Up to etcd 3.5, the JSON includes the v2 keys. Later releases reject v2 keys there, so the v2
  * keys of a former Quorate cluster are sent in two additional buckets, which etcd stores and

@@ -1,2 +1,5 @@
-/** Converts Raft snapshots to and from etcd's format, for clusters that contain etcd members. */
+/**
+ * Converts Raft snapshots to and from etcd's format, for clusters that contain upstream etcd
+ * members.
+ */
 package io.quorate.engine.server.compat;

@@ -156,8 +156,8 @@ public record ServerConfig(
      *
      * @param reusePort whether to set {@code SO_REUSEPORT} on the listeners
      * @param lockMemory whether to lock the process's memory to prevent swapping
-     * @param defragThresholdMegabytes the reclaimable disk space, in MiB, at which the state is
-     *     defragmented at start-up; 0 to disable
+     * @param defragThresholdMegabytes the reclaimable disk space, in MiB, at which the state store
+     *     is defragmented at start-up; 0 to disable
      */
     public record HostOptions(
             boolean reusePort, boolean lockMemory, long defragThresholdMegabytes) {
@@ -472,7 +472,7 @@ public record ServerConfig(
     /**
      * Raft settings.
      *
-     * @param snapshotCount the number of applied entries between checkpoints of the state
+     * @param snapshotCount the number of applied entries between checkpoints of the state store
      * @param catchUpEntries the number of log entries retained before a checkpoint for slow
      *     followers
      * @param heartbeat the heartbeat interval; must be positive
@@ -637,7 +637,7 @@ public record ServerConfig(
             settings = Map.copyOf(copy);
         }
 
-        /** Uses one plugin, with its default settings, for both the log and the state. */
+        /** Uses one plugin, with its default settings, for both the log and the state store. */
         public static Storage of(String plugin) {
             return new Storage(plugin, plugin, Map.of(), Optional.empty());
         }

@@ -236,7 +236,7 @@ public final class ClientListeners implements AutoCloseable {
             LOG.log(
                     WARNING,
                     "aborting requests that did not complete within the grace period",
-                    LogFields.of("grace", GRACE_PERIOD));
+                    LogFields.of("grace-period", GRACE_PERIOD));
         } catch (ExecutionException e) {
             LOG.log(ERROR, "failed to close client connection", e.getCause());
         } catch (InterruptedException e) {

@@ -43,8 +43,8 @@ import java.util.Optional;
  * unchanged if there are no v3 keys yet, otherwise offset by the current revision. A repeated run
  * adds only what has changed. TTLs are not preserved.
  *
- * <p>The result depends only on the state, so the migration can be run on each member of a cluster,
- * provided that all stopped at the same log index.
+ * <p>The result depends only on the state store, so the migration can be run on each member of a
+ * cluster, provided that all stopped at the same log index.
  */
 public final class KeyMigration {
     private final Request request;
@@ -217,8 +217,8 @@ public final class KeyMigration {
     }
 
     /**
-     * Rewrites the state, appending the new records after the existing ones in the key bucket,
-     * which is ordered by revision.
+     * Rewrites the state store, appending the new records after the existing ones in the key
+     * bucket, which is ordered by revision.
      */
     private static void rewriteState(StateStore state, List<KeyValue> puts) {
         try (ReadView view = state.view();

@@ -43,10 +43,10 @@ public final class OfflineState implements AutoCloseable {
      *
      * @param plugins the directory of additional plugins
      * @param settings plugin settings by plugin name; only those of the plugin that wrote the state
-     *     are used
+     *     store are used
      * @param lockTimeout how long to wait for a running member to release the directory; zero waits
      *     indefinitely
-     * @throws ConfigException if the directory has no state or its plugin is not installed
+     * @throws ConfigException if the directory has no state store or its plugin is not installed
      * @throws StorageException.LockedException if the member is still running after the timeout
      * @throws StorageException if the store cannot be opened
      */

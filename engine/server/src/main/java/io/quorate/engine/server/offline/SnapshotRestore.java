@@ -91,7 +91,7 @@ public final class SnapshotRestore {
      * @param token distinguishes clusters with the same URLs
      * @param dataDir the data directory to create; must be empty or absent
      * @param walDir a separate WAL directory, if any; must be absent
-     * @param storage the plugins for the log and the state
+     * @param storage the plugins for the log and the state store
      */
     public record Request(
             Path snapshot,
@@ -316,7 +316,7 @@ public final class SnapshotRestore {
     // ---- writing
 
     /**
-     * Writes the log and the state.
+     * Writes the log and the state store.
      *
      * @param unappliedRequests the payloads of log entries that the members have yet to apply
      */

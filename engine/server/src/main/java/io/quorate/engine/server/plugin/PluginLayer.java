@@ -45,7 +45,7 @@ record PluginLayer(Path path, Set<String> modules, ModuleLayer layer) {
             throw new ConfigException(
                     entry
                             + " is not in a plugin subdirectory; put each plugin's jars into a"
-                            + " subdirectory of its own");
+                            + " separate subdirectory");
         }
         if (!Files.isDirectory(entry)) return false;
         List<Path> content = listEntries(entry);

@@ -106,7 +106,7 @@ public final class DataDirectory {
         return state;
     }
 
-    /** Returns the path of the temporary file for a snapshot received from an etcd member. */
+    /** Returns the path of the temporary file for a snapshot received from upstream etcd. */
     public Path incomingSnapshotFile() {
         return dataDir.resolve(MEMBER_DIR_NAME).resolve("incoming.db");
     }

@@ -52,11 +52,12 @@ public final class Stores implements AutoCloseable {
     }
 
     /**
-     * Opens the log and the state concurrently, waiting if another process still locks a directory.
+     * Opens the log and the state store concurrently, waiting if another process still locks a
+     * directory.
      *
-     * <p>A new state is created only after the log is open and known to be unused. No crash can
-     * therefore leave a state without a log, or a used log without a state, and both cases are
-     * rejected.
+     * <p>A new state store is created only after the log is open and known to be unused. No crash
+     * can therefore leave a state store without a log, or a used log without a state store, and
+     * both cases are rejected.
      *
      * @param timingObserver receives latencies measured by the backends
      * @param failureHandler receives background failures of the backends
@@ -140,11 +141,11 @@ public final class Stores implements AutoCloseable {
         }
     }
 
-    /** Closes the log and throws if it has been used although there is no state. */
+    /** Closes the log and throws if it has been used although there is no state store. */
     private static void requireUnusedLog(
             RaftLog log, StoragePlugin statePlugin, DataDirectory directory) {
         if (log.lastIndex() == 0 && log.hardState().equals(HardState.EMPTY)) return;
-        // Another process may have created the state while this one waited for the log's lock.
+        // Another process may have created the state store before this one got the log's lock.
         if (!lacksFormatMarker(statePlugin, directory.stateDir())) return;
         log.close();
         throw missingPartException(Part.STATE, directory.stateDir(), directory.logDir());
@@ -175,8 +176,8 @@ public final class Stores implements AutoCloseable {
     }
 
     /**
-     * Closes the log and the state, which may already be closed, and then stops the background
-     * executor.
+     * Closes the log and the state store, which may already be closed, and then stops the
+     * background executor.
      */
     public void closeAll() {
         try (state) {
@@ -186,7 +187,9 @@ public final class Stores implements AutoCloseable {
         }
     }
 
-    /** Stops the background executor. The node must already have closed the log and the state. */
+    /**
+     * Stops the background executor. The node must already have closed the log and the state store.
+     */
     @Override
     public void close() {
         background.shutdown();
@@ -245,11 +248,11 @@ public final class Stores implements AutoCloseable {
                             + name
                             + "\", which "
                             + (installed
-                                    ? "stores neither the log nor the state"
+                                    ? "stores neither the log nor the state store"
                                     : "is not installed")
                             + "; the log uses \""
                             + config.log()
-                            + "\" and the state uses \""
+                            + "\" and the state store uses \""
                             + config.state()
                             + "\"");
         }

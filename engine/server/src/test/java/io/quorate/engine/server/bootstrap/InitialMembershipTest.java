@@ -94,15 +94,17 @@ class InitialMembershipTest {
                 new RetryingResolver(
                         name -> {
                             lookupSeconds.add(now.get() / 1_000_000_000);
-                            if (name.equals("late") && lookupSeconds.size() == 4) return "10.0.0.1";
+                            if (name.equals("delayed-host") && lookupSeconds.size() == 4) {
+                                return "10.0.0.1";
+                            }
                             throw new UnknownHostException(name);
                         },
                         now::get,
                         now::addAndGet);
-        assertEquals("10.0.0.1", resolver.resolve("late"));
+        assertEquals("10.0.0.1", resolver.resolve("delayed-host"));
         assertEquals(List.of(0L, 1L, 2L, 3L), lookupSeconds);
         lookupSeconds.clear();
-        assertEquals("never", resolver.resolve("never"));
+        assertEquals("unknown-host", resolver.resolve("unknown-host"));
         assertEquals(31, lookupSeconds.size());
     }
 

@@ -79,7 +79,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                                         Http.DEFAULT.extensions(),
                                         Optional.of(
                                                 new DiscoveryRegistry(
-                                                        "/meet", "", TokenLimits.DEFAULT))),
+                                                        "/registry", "", TokenLimits.DEFAULT))),
                                 Security.NONE,
                                 Auth.DEFAULT,
                                 HostOptions.DEFAULT,
@@ -102,7 +102,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
 
     private static String createTokenUrl(int size) {
         try {
-            return httpGet("/meet/new?size=" + size);
+            return httpGet("/registry/new?size=" + size);
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -147,7 +147,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     @Tag("DS-01")
     @Tag("DS-09")
     void discoveryWorksWithPlainV2Directory() throws IOException {
-        String url = service.clientUrls().getFirst().text() + "/v2/keys/discovery/meeting";
+        String url = service.clientUrls().getFirst().text() + "/v2/keys/discovery/cluster-1";
         HttpURLConnection putSizeConnection =
                 (HttpURLConnection) URI.create(url + "/_config/size").toURL().openConnection();
         putSizeConnection.setRequestMethod("PUT");
@@ -195,7 +195,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     @Test
     @Tag("DS-12")
     void registryDoesNotShadowOtherEndpoints() throws Exception {
-        assertEquals("OK", httpGet("/meet/health"));
+        assertEquals("OK", httpGet("/registry/health"));
         assertTrue(httpGet("/health").startsWith("{\"health\":\"true\""));
     }
 }

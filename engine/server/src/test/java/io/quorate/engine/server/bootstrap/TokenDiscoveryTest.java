@@ -88,14 +88,7 @@ class TokenDiscoveryTest extends DiscoveryContract {
         String endpoint = service.clientUrls().getFirst().text();
         // Auth is disabled on the service, so it ignores the password.
         return Map.of(
-                "token",
-                token,
-                "endpoints",
-                endpoint,
-                "user",
-                "who-is-secret",
-                "password",
-                "sesame");
+                "token", token, "endpoints", endpoint, "user", "user-secret", "password", "sesame");
     }
 
     @Test
@@ -136,10 +129,10 @@ class TokenDiscoveryTest extends DiscoveryContract {
     @Tag("D3-04")
     void missingSizeErrorIncludesRemediationCommand() {
         Map<String, String> settings = new HashMap<>(createDiscoveryToken("3"));
-        settings.put("token", "nobody-knows");
+        settings.put("token", "unknown-token");
         assertEquals(
                 "failed to join discovery cluster (discovery: size key not found); set the cluster"
-                        + " size: etcdctl put /_etcd/registry/nobody-knows/_config/size 3",
+                        + " size: etcdctl put /_etcd/registry/unknown-token/_config/size 3",
                 discoveryError(env("a", "http://10.0.0.1:2380", settings)));
     }
 

@@ -40,7 +40,7 @@ import java.util.ServiceLoader;
 
 /**
  * Tests which data is stored in the JSON part of a snapshot and which in the bbolt file. {@code
- * MixedClusterSoakIT} exchanges snapshots with a real etcd.
+ * MixedClusterSoakIT} exchanges snapshots with upstream etcd.
  */
 final class EtcdSnapshotFormatTest {
     private static final long LEARNER_ID = -2;

@@ -67,7 +67,7 @@ class KeyMigrationTest {
             StorageException lockedError =
                     assertThrows(StorageException.LockedException.class, () -> migrate("member"));
             assertTrue(lockedError.getMessage().contains("stop it first"), lockedError::getMessage);
-            // After a crash, all these writes are in the log but not in the state.
+            // After a crash, all these writes are in the log but not in the state store.
             member.copyAsCrashed(tempDir.resolve("crashed"));
         }
         for (String dataDirName : List.of("member", "crashed")) {
@@ -89,20 +89,20 @@ class KeyMigrationTest {
     void existingV3KeysGetNewVersions() throws Exception {
         long createRevision;
         try (LiveMember member = start("member")) {
-            createRevision = member.put("/both", "of v3");
-            member.put("own", "of v3");
-            member.v2Request("/both", "value=of v2");
-            member.v2Request("/lives", "value=1&ttl=1000");
+            createRevision = member.put("/both", "v3-value");
+            member.put("v3-only", "v3-value");
+            member.v2Request("/both", "value=v2-value");
+            member.v2Request("/with-ttl", "value=1&ttl=1000");
         }
         assertEquals(1, migrate("member", false, Optional.empty()));
         assertEquals(1, migrate("member"));
         try (LiveMember member = start("member")) {
             KeyValue overwrittenKey = member.getKeyValue("/both");
-            assertEquals("of v2", overwrittenKey.getValue().toStringUtf8());
+            assertEquals("v2-value", overwrittenKey.getValue().toStringUtf8());
             assertEquals(createRevision, overwrittenKey.getCreateRevision());
             assertEquals(2, overwrittenKey.getVersion());
-            assertEquals("of v3", member.get("own"));
-            assertEquals("1", member.get("/lives"));
+            assertEquals("v3-value", member.get("v3-only"));
+            assertEquals("1", member.get("/with-ttl"));
         }
     }
 

@@ -44,14 +44,15 @@ class MemberBackupTest {
         long memberId;
         int hash;
         try (LiveMember member = new LiveMember(directory.resolve("member"), "file")) {
-            member.put("key", "of v3");
+            member.put("key", "v3-value");
             member.v2Request("/foo", "value=bar");
             v2Response = member.v2Request("/foo", "");
             memberId = member.server.node().status().memberId();
             hash = member.hashKv();
             assertThrows(
-                    StorageException.LockedException.class, () -> backUp("member", "early", true));
-            // After a crash, all these writes are in the log but not in the state.
+                    StorageException.LockedException.class,
+                    () -> backUp("member", "while-running", true));
+            // After a crash, all these writes are in the log but not in the state store.
             member.copyAsCrashed(directory.resolve("crashed"));
         }
         for (String sourceDirName : new String[] {"member", "crashed"}) {

@@ -158,7 +158,7 @@ class SnapshotRestoreIT {
                 "is not a bbolt file");
 
         Files.write(snapshot, originalBytes);
-        Files.createDirectories(directory.resolve("target/something"));
+        Files.createDirectories(directory.resolve("target/existing"));
         ConfigException notEmptyError =
                 assertThrows(
                         ConfigException.class,
@@ -169,8 +169,8 @@ class SnapshotRestoreIT {
     }
 
     /**
-     * The fixtures were written by real etcd releases; {@code engine/etcd-formats} documents their
-     * content.
+     * The fixtures were written by upstream etcd releases; {@code engine/etcd-formats} documents
+     * their content.
      */
     @ParameterizedTest
     @ValueSource(strings = {"2.3.8", "3.4.23"})

@@ -163,8 +163,8 @@ class CrashMatrixIT {
             long lastIndex = log.lastIndex();
             assertTrue(
                     state.applied().index() >= baseIndex,
-                    "the log is missing entries that the state needs");
-            assertTrue(state.applied().index() <= lastIndex, "the state is ahead of the log");
+                    "the log is missing entries that the state store needs");
+            assertTrue(state.applied().index() <= lastIndex, "the state store is ahead of the log");
             assertTrue(
                     lastIndex >= acknowledgedCount,
                     lastIndex + " entries, acknowledged " + acknowledgedCount);

@@ -104,11 +104,11 @@ class FaultyPluginTest {
         TestPluginBuilder.transport()
                 .withMethod(
                         "public Transport open(TransportEnv env, TransportHandler handler)",
-                        "throw new UnsatisfiedLinkError(\"no verbs\");")
+                        "throw new UnsatisfiedLinkError(\"missing native library\");")
                 .install(pluginsDir(), "acme");
         String message = startError(config(storage("file", "file", Map.of()), "acme"));
         assertTrue(message.startsWith("transport plugin \"acme\" (version 2.5, "), message);
-        assertTrue(message.contains("no verbs"), message);
+        assertTrue(message.contains("missing native library"), message);
     }
 
     @Test

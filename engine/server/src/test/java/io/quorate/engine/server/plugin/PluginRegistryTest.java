@@ -145,19 +145,26 @@ class PluginRegistryTest {
     void constructorFailureIsReportedWithCause() throws IOException {
         TestPluginBuilder.storage()
                 .withMethod(
-                        "public Provider()", "throw new IllegalStateException(\"no native part\");")
+                        "public Provider()",
+                        "throw new IllegalStateException(\"missing native library\");")
                 .install(directory, "acme");
         assertLoadFails(
-                "cannot be instantiated", "no native part", directory.resolve("acme").toString());
+                "cannot be instantiated",
+                "missing native library",
+                directory.resolve("acme").toString());
     }
 
     @Test
     void pluginWhoseNameThrowsIsRejected() throws IOException {
         TestPluginBuilder.storage()
                 .withMethod(
-                        "public String name()", "throw new IllegalStateException(\"who am I\");")
+                        "public String name()",
+                        "throw new IllegalStateException(\"name lookup failed\");")
                 .install(directory, "acme");
-        assertLoadFails("cannot be instantiated", "who am I", directory.resolve("acme").toString());
+        assertLoadFails(
+                "cannot be instantiated",
+                "name lookup failed",
+                directory.resolve("acme").toString());
     }
 
     @Test
@@ -211,7 +218,7 @@ class PluginRegistryTest {
     void unrelatedFilesAreIgnored() throws IOException {
         Files.writeString(directory.resolve("README.md"), "Plugins go here.");
         Files.createDirectories(directory.resolve("empty"));
-        Files.createDirectories(directory.resolve(".hidden/folder"));
+        Files.createDirectories(directory.resolve(".hidden/subdirectory"));
         assertEquals(3, PluginRegistry.load(Optional.of(directory)).storagePlugins().size());
     }
 

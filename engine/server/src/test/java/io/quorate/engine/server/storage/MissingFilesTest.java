@@ -21,8 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks that a member that lost its log, its state or their marker files does not start without
- * its data.
+ * Checks that a member that lost its log, its state store or their marker files does not start
+ * without its data.
  */
 @Timeout(120)
 class MissingFilesTest {
@@ -34,7 +34,7 @@ class MissingFilesTest {
         Path dataDir = directory.resolve("crashed");
         try (LiveMember member = new LiveMember(directory.resolve("data"), plugin)) {
             member.put("key", "value");
-            // The write is in the log only, and the state looks like that of a new member.
+            // The write is in the log only, and the state store looks like that of a new member.
             member.copyAsCrashed(dataDir);
         }
         for (Path partDirectory :
@@ -44,10 +44,10 @@ class MissingFilesTest {
                             .map(partDirectory::resolve)
                             .toList();
             Path marker = partDirectory.resolve("STAMP");
-            List<Path> allButMarker = new ArrayList<>(files);
-            allButMarker.remove(marker);
+            List<Path> filesExceptMarker = new ArrayList<>(files);
+            filesExceptMarker.remove(marker);
             for (List<Path> lostPaths :
-                    List.of(List.of(partDirectory), files, List.of(marker), allButMarker)) {
+                    List.of(List.of(partDirectory), files, List.of(marker), filesExceptMarker)) {
                 assertRejectedWithout(lostPaths, dataDir, partDirectory, plugin);
             }
         }
@@ -59,7 +59,7 @@ class MissingFilesTest {
     private void assertRejectedWithout(
             List<Path> lostPaths, Path dataDir, Path partDirectory, String plugin)
             throws IOException {
-        Path backupDir = Files.createTempDirectory(directory, "aside");
+        Path backupDir = Files.createTempDirectory(directory, "backup");
         for (Path path : lostPaths) Files.move(path, backupDir.resolve(path.getFileName()));
         // Start twice: the first failed start must not create files that let the second succeed.
         for (int attempt = 0; attempt < 2; attempt++) {

@@ -58,7 +58,7 @@ class StagedDataDirectoryTest {
         }
         DurableFiles.deleteTree(wal);
         Path otherMemberFile =
-                Files.createFile(Files.createDirectory(wal).resolve("of-another-member"));
+                Files.createFile(Files.createDirectory(wal).resolve("other-member-file"));
         assertTrue(claimError(Optional.of(wal)).contains(wal + " is not empty"));
         assertTrue(Files.exists(otherMemberFile));
     }

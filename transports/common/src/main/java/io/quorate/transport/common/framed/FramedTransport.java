@@ -67,7 +67,7 @@ public final class FramedTransport implements Transport {
     }
 
     /**
-     * Opens the transport for a plugin that has settings of its own.
+     * Opens the transport for a plugin that has additional settings.
      *
      * @param pluginSettings the settings from {@code env}, after the plugin has read its keys; keys
      *     that remain unknown are rejected
@@ -137,7 +137,7 @@ public final class FramedTransport implements Transport {
         for (OutboundSnapshot snapshot : snapshots) {
             if (snapshot.peerId() == memberId) snapshot.cancel();
         }
-        // The peer will reconnect, and the handshake then tells it why it is rejected.
+        // The peer will reconnect, and the handshake then reports why it is rejected.
         for (InboundConnection connection : inboundConnections) {
             if (connection.peerId() == memberId) connection.close();
         }

@@ -49,7 +49,7 @@ final class AuditDispatcher implements AutoCloseable {
         this.listener = listener;
         this.droppedCounter =
                 metrics.counter(
-                        "quorate_audit_left_out_total",
+                        "quorate_audit_dropped_records_total",
                         "The total number of audit records that were not delivered to a listener.",
                         "listener",
                         name);
@@ -133,7 +133,7 @@ final class AuditDispatcher implements AutoCloseable {
             LOG.log(
                     WARNING,
                     "timed out waiting for audit listener; queued audit records were not delivered",
-                    LogFields.of("listener", name, "calls", queue.size()));
+                    LogFields.of("listener", name, "records", queue.size()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

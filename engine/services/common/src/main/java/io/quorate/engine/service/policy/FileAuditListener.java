@@ -61,7 +61,7 @@ public final class FileAuditListener implements AuditListener {
                 .beginObject()
                 .name("time")
                 .value(clock.instant().toString())
-                .name("left_out")
+                .name("dropped_records")
                 .value(dropped)
                 .endObject()
                 .toString();

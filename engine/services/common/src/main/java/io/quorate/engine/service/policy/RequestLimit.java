@@ -36,13 +36,13 @@ public record RequestLimit(
 
     private static final String SYNTAX_HELP =
             "expected a scope (user:NAME, role:NAME, prefix:KEY_PREFIX or all) followed by limits,"
-                    + " for example user:alice calls=100 bytes=4MiB open=10";
+                    + " for example user:alice requests=100 bytes=4MiB concurrency=10";
 
     /**
-     * Parses a limit such as {@code prefix:/jobs/ calls=100 bytes=4MiB open=10}. Spaces, commas and
-     * other characters in a name can be percent-encoded ({@code %20}, {@code %2C}).
+     * Parses a limit such as {@code prefix:/jobs/ requests=100 bytes=4MiB concurrency=10}. Spaces,
+     * commas and other characters in a name can be percent-encoded ({@code %20}, {@code %2C}).
      *
-     * @throws IllegalArgumentException if the syntax is invalid; the message is meant for the
+     * @throws IllegalArgumentException if the syntax is invalid; the message is shown to the
      *     operator
      */
     public static RequestLimit parse(String text) {
@@ -65,9 +65,9 @@ public record RequestLimit(
                 new RequestLimit(
                         scope,
                         name,
-                        settings.getLong("calls", 0, 1, 1_000_000_000),
+                        settings.getLong("requests", 0, 1, 1_000_000_000),
                         settings.getByteSize("bytes", 0, 1, 1L << 40),
-                        (int) settings.getLong("open", 0, 1, 1_000_000));
+                        (int) settings.getLong("concurrency", 0, 1, 1_000_000));
         settings.rejectUnknown();
         return limit;
     }

@@ -38,8 +38,8 @@ public final class RequestLimiter {
 
     private final List<LimitState> limits;
 
-    /** Users with a limit of their own, who are exempt from the {@code user:*} limit. */
-    private final Set<String> usersWithOwnLimit;
+    /** Users with an individual limit, who are exempt from the {@code user:*} limit. */
+    private final Set<String> usersWithIndividualLimit;
 
     private final Duration maxWait;
     private final LongSupplier nanoClock;
@@ -87,7 +87,7 @@ public final class RequestLimiter {
         this.maxWait = maxWait;
         this.nanoClock = nanoClock;
         this.sleeper = sleeper;
-        this.usersWithOwnLimit =
+        this.usersWithIndividualLimit =
                 limits.stream()
                         .filter(limit -> limit.scope() == Scope.USER)
                         .map(RequestLimit::name)
@@ -174,7 +174,7 @@ public final class RequestLimiter {
             this.prefix = limit.name().getBytes(StandardCharsets.UTF_8);
             this.rejectedCounter =
                     metrics.counter(
-                            "quorate_limited_calls_refused_total",
+                            "quorate_rate_limit_rejected_requests_total",
                             "The total number of requests rejected by a rate or concurrency limit.",
                             "limit",
                             limit.label());
@@ -185,7 +185,7 @@ public final class RequestLimiter {
                 case USER ->
                         isPerUser()
                                 ? !request.user().isEmpty()
-                                        && !usersWithOwnLimit.contains(request.user())
+                                        && !usersWithIndividualLimit.contains(request.user())
                                 : request.user().equals(limit.name());
                 case ROLE -> !request.user().isEmpty() && request.hasRole(limit.name());
                 case PREFIX -> request.touchesPrefix(prefix);

@@ -102,7 +102,7 @@ class AuditTrailTest {
         List<String> lines = Files.readAllLines(file);
         assertEquals(
                 List.of(
-                        "{\"time\":\"2026-01-31T23:59:58.250Z\",\"left_out\":7}",
+                        "{\"time\":\"2026-01-31T23:59:58.250Z\",\"dropped_records\":7}",
                         "{\"time\":\"2026-01-31T23:59:58.250Z\",\"user\":\"alice\",\"remote\":\"127.0.0.1:1\",\"method\":\"/etcdserverpb.KV/Put\",\"targets\":[{\"key\":\"k\\\\\\\"\\\\n3\"}],\"revision\":3,\"code\":\"OK\"}"),
                 lines);
         assertTrue(JsonReader.parse(lines.getLast()) instanceof Map);

@@ -23,6 +23,6 @@ class RequestLimitFuzzTest {
     }
 
     static List<String> limitSeeds() {
-        return List.of("prefix:/a%20b/ calls=100 bytes=4MiB open=10", "all calls=1");
+        return List.of("prefix:/a%20b/ requests=100 bytes=4MiB concurrency=10", "all requests=1");
     }
 }

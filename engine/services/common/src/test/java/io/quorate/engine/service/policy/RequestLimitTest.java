@@ -15,11 +15,12 @@ class RequestLimitTest {
     void parsesValidLimits() {
         assertEquals(
                 new RequestLimit(Scope.USER, "alice", 100, 4 << 20, 10),
-                RequestLimit.parse(" user:alice calls=100  bytes=4MiB open=10 "));
+                RequestLimit.parse(" user:alice requests=100  bytes=4MiB concurrency=10 "));
         assertEquals(
                 new RequestLimit(Scope.PREFIX, "/a,b c+", 0, 0, 1),
-                RequestLimit.parse("prefix:/a%2Cb%20c+ open=1"));
-        assertEquals(new RequestLimit(Scope.ALL, "", 5, 0, 0), RequestLimit.parse("all calls=5"));
+                RequestLimit.parse("prefix:/a%2Cb%20c+ concurrency=1"));
+        assertEquals(
+                new RequestLimit(Scope.ALL, "", 5, 0, 0), RequestLimit.parse("all requests=5"));
     }
 
     @ParameterizedTest
@@ -28,16 +29,16 @@ class RequestLimitTest {
             textBlock =
 """
 ''                    | expected a scope
-user calls=1          | expected a scope
-user: calls=1         | expected a scope
-all:x calls=1         | expected a scope
-group:a calls=1       | expected a scope
+user requests=1       | expected a scope
+user: requests=1      | expected a scope
+all:x requests=1      | expected a scope
+group:a requests=1    | expected a scope
 user:a                | expected a scope
-user:a calls          | expected a scope
-user:%zz calls=1      | expected a scope
-user:a calls=0        | it must be a whole number from 1
+user:a requests       | expected a scope
+user:%zz requests=1   | expected a scope
+user:a requests=0     | it must be a whole number from 1
 user:a bytes=4megs    | such as 64MiB
-user:a cals=1         | did you mean "calls"
+user:a requets=1      | did you mean "requests"
 """)
     void invalidLimitErrorExplainsTheFix(String text, String expected) {
         String message =

@@ -72,7 +72,7 @@ class RequestLimiterTest {
 
     @Test
     void requestsAreDelayedToConfiguredRate() {
-        RequestLimiter limiter = newLimiter("user:alice calls=100");
+        RequestLimiter limiter = newLimiter("user:alice requests=100");
         assertEquals(1000, countAdmitted(limiter, 1000, request("alice", "a", 1)));
         // The first 100 ms worth of requests is admitted as a burst, and the rest at the configured
         // rate.
@@ -86,7 +86,7 @@ class RequestLimiterTest {
         // clock.
         RequestLimiter limiter =
                 new RequestLimiter(
-                        List.of(RequestLimit.parse("user:noisy calls=100")),
+                        List.of(RequestLimit.parse("user:noisy requests=100")),
                         metrics,
                         Duration.ofMillis(500),
                         () -> now,
@@ -102,7 +102,7 @@ class RequestLimiterTest {
         StringBuilder exposition = new StringBuilder();
         metrics.writeText(exposition);
         String sample =
-                "quorate_limited_calls_refused_total{limit=\"user:noisy\"} "
+                "quorate_rate_limit_rejected_requests_total{limit=\"user:noisy\"} "
                         + (10_000 - admittedCount);
         assertTrue(exposition.toString().contains(sample), exposition.toString());
     }
@@ -126,7 +126,7 @@ class RequestLimiterTest {
     void concurrencySlotIsHeldUntilPermitIsClosed() {
         RequestLimiter limiter =
                 new RequestLimiter(
-                        List.of(RequestLimit.parse("role:batch open=2")),
+                        List.of(RequestLimit.parse("role:batch concurrency=2")),
                         metrics,
                         Duration.ZERO,
                         () -> now,
@@ -145,7 +145,7 @@ class RequestLimiterTest {
 
     @Test
     void wildcardLimitIsPerUserAndSkipsNamedUsers() {
-        RequestLimiter limiter = newLimiter("user:* calls=10", "user:root calls=1000");
+        RequestLimiter limiter = newLimiter("user:* requests=10", "user:root requests=1000");
         countAdmitted(limiter, 11, request("a", "a", 1));
         assertTrue(waitedNanos > 0);
         waitedNanos = 0;
@@ -158,7 +158,7 @@ class RequestLimiterTest {
     /** A request that a narrow limit rejects must not be charged to wider limits. */
     @Test
     void rejectedRequestDoesNotConsumeWiderLimit() {
-        RequestLimiter limiter = newLimiter("all calls=1000", "user:a bytes=10");
+        RequestLimiter limiter = newLimiter("all requests=1000", "user:a bytes=10");
         Permit permit = limiter.acquire(request("a", "a", 100)).orElseThrow();
         permit.close();
         assertFalse(limiter.acquire(request("a", "a", 1)).isPresent());
@@ -173,8 +173,8 @@ class RequestLimiterTest {
         limiter.set(
                 new RequestLimiter(
                         List.of(
-                                RequestLimit.parse("all open=1"),
-                                RequestLimit.parse("user:noisy calls=4")),
+                                RequestLimit.parse("all concurrency=1"),
+                                RequestLimit.parse("user:noisy requests=4")),
                         metrics,
                         Duration.ofMillis(500),
                         () -> now,

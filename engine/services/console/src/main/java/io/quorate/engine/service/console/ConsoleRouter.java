@@ -29,11 +29,11 @@ import java.util.Set;
 
 /**
  * Routes a console request to a static file, a query handler or the v3 JSON gateway. The console
- * has no write path of its own, so its writes are authorized, rate-limited and audited like any
+ * has no separate write path, so its writes are authorized, rate-limited and audited like any
  * client's. Thread-safe.
  */
 final class ConsoleRouter {
-    private static final String QUERY_PATH = "/ask/";
+    private static final String QUERY_PATH = "/query/";
 
     /** The v3 endpoints that the console uses. It does not act as a gateway for any others. */
     private static final Set<String> ALLOWED_V3_PATHS =
@@ -73,14 +73,14 @@ final class ConsoleRouter {
         return Map.ofEntries(
                 Map.entry("session", AccountQueries::session),
                 Map.entry("accounts", AccountQueries::listUsersAndRoles),
-                Map.entry("may", AccountQueries::keyAccess),
+                Map.entry("key-access", AccountQueries::keyAccess),
                 Map.entry("cluster", context -> cluster.collect()),
-                Map.entry("load", context -> metrics.chartMetrics()),
+                Map.entry("chart-metrics", context -> metrics.chartMetrics()),
                 Map.entry("children", new ChildrenQuery(state)),
                 Map.entry("search", new SearchQuery(state)),
                 Map.entry("history", new KeyHistoryQuery(state)),
-                Map.entry("large", new LargePrefixesQuery(state)),
-                Map.entry("busy", new BusyPrefixesQuery(state)),
+                Map.entry("large-prefixes", new LargePrefixesQuery(state)),
+                Map.entry("busy-prefixes", new BusyPrefixesQuery(state)),
                 Map.entry("leases", new LeasesQuery(host.node())),
                 Map.entry("queues", new LockQueuesQuery(state)),
                 Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));

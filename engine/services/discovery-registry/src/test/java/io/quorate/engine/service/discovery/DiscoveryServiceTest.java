@@ -31,13 +31,13 @@ class DiscoveryServiceTest {
     @Tag("SD-13")
     void newReturnsTokenUrlWithoutNewline() {
         String url = send("GET", "/new", "size=5").body();
-        assertTrue(url.matches("http://here/[0-9a-f]{32}"), url);
-        String token = url.substring("http://here".length());
+        assertTrue(url.matches("http://registry/[0-9a-f]{32}"), url);
+        String token = url.substring("http://registry".length());
         assertEquals(
                 "{\"action\":\"get\",\"node\":{\"key\":\"/_etcd/registry%s/_config/size\",\"value\":\"5\",\"modifiedIndex\":1,\"createdIndex\":1}}\n"
                         .formatted(token),
                 send("GET", token + "/_config/size").body());
-        String defaultSizeToken = send("POST", "/new").body().substring("http://here".length());
+        String defaultSizeToken = send("POST", "/new").body().substring("http://registry".length());
         assertTrue(
                 send("GET", defaultSizeToken + "/_config/size").body().contains("\"value\":\"3\""));
     }
@@ -115,7 +115,7 @@ class DiscoveryServiceTest {
         assertTrue(response.body().startsWith("{\"errorCode\":100,"), response.body());
         assertEquals(404, send("PUT", unknownToken + "/a", "value=a=http://a:1").status());
         assertEquals(405, send("PUT", unknownToken + "/_config/size", "value=3").status());
-        assertEquals(400, send("PUT", createToken() + "/a", "value=nothing").status());
+        assertEquals(400, send("PUT", createToken() + "/a", "value=invalid").status());
     }
 
     @Test
@@ -128,7 +128,7 @@ class DiscoveryServiceTest {
     }
 
     private String createToken() {
-        return send("GET", "/new").body().substring("http://here".length());
+        return send("GET", "/new").body().substring("http://registry".length());
     }
 
     private Response send(String method, String path, String... parameters) {
@@ -146,7 +146,7 @@ class DiscoveryServiceTest {
                 path,
                 name -> parametersByName.getOrDefault(name, ""),
                 "10.0.0.1",
-                "http://here");
+                "http://registry");
     }
 
     /** An in-memory store. Instead of blocking, {@code awaitChange} runs {@code onWait}. */

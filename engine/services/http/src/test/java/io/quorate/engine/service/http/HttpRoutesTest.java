@@ -208,7 +208,7 @@ class HttpRoutesTest {
         assertResponse(
                 get("/livez?exclude=serializable_read&verbose"), 200, NO_SNIFF_HEADERS, "ok\n");
         assertResponse(
-                get("/readyz?verbose&exclude=data_corruption&exclude=nonsense"),
+                get("/readyz?verbose&exclude=data_corruption&exclude=unknown"),
                 200,
                 NO_SNIFF_HEADERS,
                 "[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\nok\n");
@@ -241,10 +241,10 @@ class HttpRoutesTest {
     void unknownPathReturnsNotFound() throws Exception {
         serveClientRoutes(singleMemberConfig());
         for (String path :
-                List.of("/", "/nope", "/version/", "/health/", "/livez/nope", "/metrics/x")) {
+                List.of("/", "/unknown", "/version/", "/health/", "/livez/unknown", "/metrics/x")) {
             assertResponse(get(path), 404, NO_SNIFF_HEADERS, "404 page not found\n");
         }
-        assertResponse(send("POST", "/nope"), 404, NO_SNIFF_HEADERS, "404 page not found\n");
+        assertResponse(send("POST", "/unknown"), 404, NO_SNIFF_HEADERS, "404 page not found\n");
     }
 
     @Test
@@ -252,7 +252,7 @@ class HttpRoutesTest {
     void preflightReturnsCorsHeaders() throws Exception {
         serveClientRoutes(singleMemberConfig());
         assertResponse(send("OPTIONS", "/version"), 200, Map.of(), "");
-        assertResponse(send("OPTIONS", "/nope"), 200, Map.of(), "");
+        assertResponse(send("OPTIONS", "/unknown"), 200, Map.of(), "");
     }
 
     @Test
@@ -539,7 +539,7 @@ class HttpRoutesTest {
         assertEquals(405, getResponse.statusCode());
         assertEquals("POST", header(getResponse, "allow"));
 
-        for (String user : List.of("root", "somebody")) {
+        for (String user : List.of("root", "alice")) {
             node.propose(new AuthCommand.UserAdd(user, "", false)).join();
         }
         node.propose(new AuthCommand.UserGrantRole("root", "root")).join();
@@ -550,7 +550,7 @@ class HttpRoutesTest {
         assertEquals(
                 Long.toHexString(node.clusterId()), header(anonymousResponse, "x-etcd-cluster-id"));
         assertStatusAndBody(500, errorBody, promoteWithToken("unknown.1"));
-        assertStatusAndBody(500, errorBody, promoteWithToken(issueToken("somebody")));
+        assertStatusAndBody(500, errorBody, promoteWithToken(issueToken("alice")));
         assertStatusAndBody(
                 404, "membership: ID not found\n", promoteWithToken(issueToken("root")));
         assertStatusAndBody(

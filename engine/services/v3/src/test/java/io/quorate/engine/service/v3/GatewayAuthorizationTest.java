@@ -156,7 +156,7 @@ final class GatewayAuthorizationTest {
         Map<String, String> gatewayOutcomes = new TreeMap<>();
         for (Map.Entry<String, String> route : GrpcGateway.methodNamesByPath().entrySet()) {
             String request = REQUEST_BODIES.getOrDefault(route.getKey(), "{}");
-            for (String callerToken : List.of("", "nonsense.1", token)) {
+            for (String callerToken : List.of("", "invalid.1", token)) {
                 String caseName =
                         route.getKey() + (callerToken.equals(token) ? " u" : " " + callerToken);
                 grpcOutcomes.put(
@@ -266,7 +266,7 @@ final class GatewayAuthorizationTest {
         try {
             return outcome.get(30, TimeUnit.SECONDS);
         } finally {
-            call.cancel("enough", null);
+            call.cancel("test finished", null);
         }
     }
 

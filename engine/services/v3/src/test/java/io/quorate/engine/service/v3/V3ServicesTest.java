@@ -95,7 +95,7 @@ class V3ServicesTest {
                 MaintenanceGrpc.getStatusMethod();
         for (String name :
                 List.of(
-                        "etcdserverpb.Maintenance/Nonsense",
+                        "etcdserverpb.Maintenance/UnknownMethod",
                         "grpc.reflection.v1.ServerReflection/ServerReflectionInfo")) {
             MethodDescriptor<StatusRequest, StatusResponse> unknownMethod =
                     knownMethod.toBuilder().setFullMethodName(name).build();

@@ -192,18 +192,18 @@ public final class SimulatedCluster {
         scheduler.schedule(0, new Retirement(this, machine));
     }
 
-    private record Retirement(SimulatedCluster cluster, Machine findMachine)
+    private record Retirement(SimulatedCluster cluster, Machine machine)
             implements EventScheduler.Action {
         @Override
         public void run() {
-            findMachine.retire();
-            cluster.machines.remove(findMachine);
-            cluster.retiredIds.add(findMachine.id());
+            machine.retire();
+            cluster.machines.remove(machine);
+            cluster.retiredIds.add(machine.id());
         }
 
         @Override
         public String toString() {
-            return findMachine + ": stops after its removal";
+            return machine + ": stops after its removal";
         }
     }
 

@@ -57,7 +57,7 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
                 long bytes = change.key().length + change.value().length;
                 stats.merge(
                         child,
-                        new PrefixStats.Entry(child.key(), child.folder(), 1, bytes, false),
+                        new PrefixStats.Entry(child.key(), child.directory(), 1, bytes, false),
                         BusyPrefixesQuery::sum);
             }
         }
@@ -66,6 +66,6 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
 
     private static PrefixStats.Entry sum(PrefixStats.Entry a, PrefixStats.Entry b) {
         return new PrefixStats.Entry(
-                a.key(), a.folder(), a.count() + b.count(), a.bytes() + b.bytes(), false);
+                a.key(), a.directory(), a.count() + b.count(), a.bytes() + b.bytes(), false);
     }
 }

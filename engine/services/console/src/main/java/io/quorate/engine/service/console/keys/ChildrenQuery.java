@@ -18,7 +18,7 @@ import java.util.Optional;
 public record ChildrenQuery(StateMachine state) implements QueryHandler {
     static final int PAGE_SIZE = 100;
 
-    record Child(byte[] key, boolean folder, int keys) {}
+    record Child(byte[] key, boolean directory, int keys) {}
 
     /**
      * One page of children.
@@ -45,7 +45,10 @@ public record ChildrenQuery(StateMachine state) implements QueryHandler {
             KeyTreeNode child = KeyTreeNode.childOf(next.get(), prefix);
             int count = keys.count(child.span().intersect(remainingRange).orElseThrow());
             rows.add(
-                    new Child(context.budget().chargeResponse(child.key()), child.folder(), count));
+                    new Child(
+                            context.budget().chargeResponse(child.key()),
+                            child.directory(),
+                            count));
             offset += count;
         }
     }

@@ -20,10 +20,10 @@ public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
     /**
      * One change.
      *
-     * @param readAt a revision at which a range request returns this version; its own revision may
-     *     be compacted
+     * @param readRevision a revision at which a range request returns this version; its own
+     *     revision may be compacted
      */
-    record Change(long revision, long readAt, boolean created, boolean deleted) {}
+    record Change(long revision, long readRevision, boolean created, boolean deleted) {}
 
     /**
      * One page of changes.
@@ -48,11 +48,11 @@ public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
             KeyScan.Version version = next.get();
             long revision = version.revision();
             if (revision <= maxRevision) {
-                long readAt = Math.max(revision, scan.compactRevision());
+                long readRevision = Math.max(revision, scan.compactRevision());
                 rows.add(
                         new Change(
                                 revision,
-                                readAt,
+                                readRevision,
                                 version.createRevision() == revision,
                                 version.isDeletion()));
             }

@@ -6,11 +6,10 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * A direct child of a prefix in the key tree: either a key or a directory ({@code folder}), which
- * is a longer prefix that ends in a slash. Compare instances with {@link #ORDER}, not {@code
- * equals}.
+ * A direct child of a prefix in the key tree: either a key or a directory, which is a longer prefix
+ * that ends in a slash. Compare instances with {@link #ORDER}, not {@code equals}.
  */
-record KeyTreeNode(byte[] key, boolean folder) {
+record KeyTreeNode(byte[] key, boolean directory) {
     static final Comparator<KeyTreeNode> ORDER =
             Comparator.comparing(KeyTreeNode::key, Arrays::compareUnsigned);
 
@@ -26,6 +25,6 @@ record KeyTreeNode(byte[] key, boolean folder) {
     }
 
     KeySpan span() {
-        return folder ? KeySpan.prefix(key) : KeySpan.single(key);
+        return directory ? KeySpan.prefix(key) : KeySpan.single(key);
     }
 }

@@ -43,7 +43,7 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
     private static List<KeyTreeNode> candidateChildren(VisibleKeys keys, QueryContext context) {
         Map<KeyTreeNode, Integer> counts = new TreeMap<>(KeyTreeNode.ORDER);
         for (ChildrenQuery.Child child : ChildrenQuery.readPage(keys, context).rows()) {
-            counts.put(new KeyTreeNode(child.key(), child.folder()), child.keys());
+            counts.put(new KeyTreeNode(child.key(), child.directory()), child.keys());
         }
         byte[] prefix = context.arguments().key();
         KeySpan range = KeySpan.prefix(prefix);
@@ -51,7 +51,7 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
         for (int i = 0; i < PROBE_COUNT && context.budget().tryStep(); i++) {
             keys.keyAt(range, (int) (total * i / PROBE_COUNT))
                     .map(version -> KeyTreeNode.childOf(version.key(), prefix))
-                    .filter(KeyTreeNode::folder)
+                    .filter(KeyTreeNode::directory)
                     .ifPresent(child -> counts.put(child, keys.count(child.span())));
         }
         return counts.keySet().stream()
@@ -79,7 +79,7 @@ public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
         } while (++sampleCount < strata && budget.tryStep());
         return new PrefixStats.Entry(
                 budget.chargeResponse(child.key()),
-                child.folder(),
+                child.directory(),
                 count,
                 bytes * count / sampleCount,
                 sampleCount < count);

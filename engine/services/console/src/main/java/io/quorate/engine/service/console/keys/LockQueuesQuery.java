@@ -32,17 +32,17 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
      * A holder or waiter.
      *
      * @param lease the hexadecimal lease ID
-     * @param since the create revision of the key
+     * @param createRevision the create revision of the key
      * @param value a prefix of the value, which election candidates set
      */
-    record Waiter(byte[] key, String lease, long since, byte[] value) {}
+    record Waiter(byte[] key, String lease, long createRevision, byte[] value) {}
 
     /**
      * One lock or election.
      *
-     * @param first the holder, followed by the next waiters
+     * @param firstWaiters the holder, followed by the next waiters
      */
-    record Queue(byte[] key, int length, List<Waiter> first) {}
+    record Queue(byte[] key, int length, List<Waiter> firstWaiters) {}
 
     record QueueList(List<Queue> rows, boolean complete) {}
 

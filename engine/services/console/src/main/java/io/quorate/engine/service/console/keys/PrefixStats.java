@@ -16,5 +16,5 @@ record PrefixStats(List<Entry> rows, long total) {
      * @param bytes the total size of their keys and values
      * @param estimated whether {@code bytes} is extrapolated from a sample
      */
-    record Entry(byte[] key, boolean folder, long count, long bytes, boolean estimated) {}
+    record Entry(byte[] key, boolean directory, long count, long bytes, boolean estimated) {}
 }

@@ -30,7 +30,7 @@ public record ClusterStatus(
      *
      * @param name empty until the member has started
      * @param reachable whether the member is reachable
-     * @param progress empty if the member is unreachable or runs etcd
+     * @param progress empty if the member is unreachable or runs upstream etcd
      */
     public record Peer(
             String id,

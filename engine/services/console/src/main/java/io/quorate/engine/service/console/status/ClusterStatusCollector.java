@@ -131,7 +131,7 @@ public final class ClusterStatusCollector {
     }
 
     /**
-     * Probes {@code /version}, because an etcd member has no progress endpoint and must not be
+     * Probes {@code /version}, because upstream etcd has no progress endpoint and must not be
      * reported as unreachable.
      */
     private boolean isReachable(String url) {

@@ -116,7 +116,8 @@ class KeyQueriesTest {
                             .execute(context("key", prefix, "from", ByteStrings.of(next.get())));
             for (ChildrenQuery.Child child : page.rows()) {
                 String key = ByteStrings.of(child.key());
-                List<String> descendants = child.folder() ? listKeysRecursively(key) : List.of(key);
+                List<String> descendants =
+                        child.directory() ? listKeysRecursively(key) : List.of(key);
                 assertEquals(descendants.size(), child.keys(), key);
                 keys.addAll(descendants);
             }
@@ -194,11 +195,11 @@ class KeyQueriesTest {
     void leaseIsVisibleOnlyIfAllItsKeysAreReadable() {
         assertTrue(context().user().canSeeLease(List.of()));
 
-        enableAuthWithReadAccess("own", "");
+        enableAuthWithReadAccess("readable", "");
         ConsoleUser alice = context().user();
-        byte[] ownKey = ByteStrings.toArray("own");
-        assertTrue(alice.canSeeLease(List.of(ownKey)));
-        assertFalse(alice.canSeeLease(List.of(ownKey, ByteStrings.toArray("other"))));
+        byte[] readableKey = ByteStrings.toArray("readable");
+        assertTrue(alice.canSeeLease(List.of(readableKey)));
+        assertFalse(alice.canSeeLease(List.of(readableKey, ByteStrings.toArray("other"))));
         assertFalse(alice.canSeeLease(List.of()));
     }
 

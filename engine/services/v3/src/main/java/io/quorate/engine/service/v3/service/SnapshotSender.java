@@ -23,9 +23,9 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /**
- * Streams the state as a bbolt snapshot file in 32 KiB blobs, followed by their SHA-256 digest. The
- * file is generated on the fly from one read view, so writes continue and only a few pages are held
- * on the heap.
+ * Streams the state store as a bbolt snapshot file in 32 KiB blobs, followed by their SHA-256
+ * digest. The file is generated on the fly from one read view, so writes continue and only a few
+ * pages are held on the heap.
  *
  * <p>Runs on its own thread, which blocks while the client is not ready. The call's callbacks only
  * wake it.

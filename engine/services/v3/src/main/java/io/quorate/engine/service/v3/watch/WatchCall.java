@@ -167,7 +167,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     /**
-     * Asks the send task to close the call without sending queued messages. If called more than
+     * Signals the send task to close the call without sending queued messages. If called more than
      * once, the first status is used. Thread-safe.
      */
     private void requestClose(Status reason) {

@@ -114,14 +114,14 @@ class LockServiceTest {
     @Test
     @Tag("LK-03")
     void waitsForKeyCreatedByClientLibrary() {
-        server.kv.put(put("n/someone", ""));
+        server.kv.put(put("n/other-client", ""));
         grantLease(2);
         ListenableFuture<LockResponse> pendingLock = lock("n", 2);
         awaitKeyCount(2);
         assertFalse(pendingLock.isDone());
         // Only a delete releases the lock; a put does not.
-        server.kv.put(put("n/someone", "again"));
-        server.kv.deleteRange(TestRequests.delete("n/someone"));
+        server.kv.put(put("n/other-client", "again"));
+        server.kv.deleteRange(TestRequests.delete("n/other-client"));
         assertEquals("n/2", getResult(pendingLock).getKey().toStringUtf8());
     }
 

@@ -122,10 +122,10 @@ class InterceptorsTest {
     void clientVersionLabelsAreBounded() throws IOException {
         HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
         for (int i = 0; i < 150; i++) {
-            withHeader(client, "client-api-version", "made-up-" + i).check(CHECK_REQUEST);
+            withHeader(client, "client-api-version", "version-" + i).check(CHECK_REQUEST);
         }
-        assertMetric(requestsSample("made-up-99", "unary", 1));
-        assertFalse(metricsText().contains("made-up-100"), metricsText());
+        assertMetric(requestsSample("version-99", "unary", 1));
+        assertFalse(metricsText().contains("version-100"), metricsText());
         assertMetric(requestsSample("unknown", "unary", 50));
     }
 

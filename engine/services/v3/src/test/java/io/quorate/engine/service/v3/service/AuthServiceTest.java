@@ -222,7 +222,7 @@ class AuthServiceTest {
         assertRejected(
                 Status.Code.INVALID_ARGUMENT, USER_EMPTY, () -> server.kv.put(put("a", "3")));
         assertRejected(Status.Code.INVALID_ARGUMENT, USER_EMPTY, () -> server.kv.range(get("a")));
-        for (String invalidToken : new String[] {"", "nonsense", "abc.1", "a.b.1", "abc.-1"}) {
+        for (String invalidToken : new String[] {"", "invalid", "abc.1", "a.b.1", "abc.-1"}) {
             var stub = withToken(invalidToken, server.kv).withDeadlineAfter(30, TimeUnit.SECONDS);
             assertRejected(Status.Code.UNAUTHENTICATED, INVALID_TOKEN, () -> stub.range(get("a")));
         }
@@ -259,8 +259,8 @@ class AuthServiceTest {
                 () -> withToken(newToken, server.kv).put(put("a", "1")));
 
         withToken(rootToken, auth).authDisable(AuthDisableRequest.getDefaultInstance());
-        withToken("nonsense", server.kv).put(put("z", "anybody may"));
-        withToken("nonsense", auth).authEnable(AuthEnableRequest.getDefaultInstance());
+        withToken("invalid", server.kv).put(put("z", "auth disabled"));
+        withToken("invalid", auth).authEnable(AuthEnableRequest.getDefaultInstance());
         assertRejected(
                 Status.Code.UNAUTHENTICATED,
                 INVALID_TOKEN,

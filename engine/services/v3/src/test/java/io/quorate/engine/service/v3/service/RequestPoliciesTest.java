@@ -334,7 +334,7 @@ class RequestPoliciesTest {
 
     @Test
     void malformedUnaryCallReleasesConcurrencySlot() throws Exception {
-        startServer(false, "all open=1");
+        startServer(false, "all concurrency=1");
         var streamingPutMethod =
                 KVGrpc.getPutMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
         for (int requestCount : new int[] {0, 2}) {
