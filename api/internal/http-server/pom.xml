@@ -14,7 +14,7 @@
 
   <properties>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->
-    <!-- The tests call SelfSigned, and Surefire puts Bouncy Castle on the class path. -->
+    <!-- The tests use SelfSignedCertificates, and Surefire puts Bouncy Castle on the class path. -->
     <test.jvm.args>--add-reads io.quorate.api.tls=ALL-UNNAMED --add-modules java.net.http --add-reads io.quorate.api.http.server=com.google.common,io.helidon.webserver.grpc,io.helidon.webserver.http2,java.net.http</test.jvm.args>
   </properties>
 

@@ -8,7 +8,10 @@ import io.quorate.api.proto.WatchProgressRequest;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -47,8 +50,7 @@ public final class Watch implements AutoCloseable {
     private boolean ended;
 
     // Guarded by this.
-    @SuppressWarnings("NullAway.Init") // Set by tryOpenStream(), which the constructor calls.
-    private BidiStream<WatchRequest, WatchResponse> stream;
+    private @Nullable BidiStream<WatchRequest, WatchResponse> stream;
 
     private boolean closed;
 
@@ -101,14 +103,11 @@ public final class Watch implements AutoCloseable {
      * reconnecting.
      */
     public void requestProgress() {
-        BidiStream<WatchRequest, WatchResponse> currentStream;
-        synchronized (this) {
-            currentStream = stream;
-        }
-        currentStream.send(
-                WatchRequest.newBuilder()
-                        .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-                        .build());
+        currentStream()
+                .send(
+                        WatchRequest.newBuilder()
+                                .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                                .build());
     }
 
     /** Returns the lowest revision that the next event can have, or 0 if it is not known yet. */
@@ -269,7 +268,7 @@ public final class Watch implements AutoCloseable {
     }
 
     private synchronized BidiStream<WatchRequest, WatchResponse> currentStream() {
-        return stream;
+        return Objects.requireNonNull(stream);
     }
 
     private synchronized boolean isClosed() {

@@ -40,7 +40,7 @@ public final class EtcdctlJson {
 
     /**
      * Writes the fields of a message without the enclosing braces, for responses that etcd's client
-     * embeds in a struct of its own.
+     * embeds in a wrapper struct.
      */
     public static void writeFields(Message message, JsonWriter json) {
         writeMessageFields(message, json);

@@ -58,13 +58,12 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
      * A response of the keys API.
      *
      * @param errorCode etcd's error code; 0 on success
-     * @param parseNode the requested node; empty on error
+     * @param node the requested node; empty on error
      * @param index the service's current index
      */
-    record KeysResponse(int errorCode, Map<?, ?> parseNode, long index) {
+    record KeysResponse(int errorCode, Map<?, ?> node, long index) {
         KeysResponse {
-
-            if (parseNode.get("nodes") instanceof List<?> children
+            if (node.get("nodes") instanceof List<?> children
                     && !children.stream().allMatch(Map.class::isInstance)) {
                 throw new IllegalArgumentException("a node is not a JSON object");
             }
@@ -92,12 +91,12 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
                     "token not found", "create a new one: " + commandToSetSize());
         }
         List<Entry> members =
-                childNodes(directoryResponse.parseNode).stream()
+                childNodes(directoryResponse.node).stream()
                         .sorted(Comparator.comparingLong(Node::createdIndex))
                         .map(node -> new Entry(node.name, node.value))
                         .toList();
         return new State(
-                Optional.of(parseNode(sizeResponse.parseNode).value.strip()),
+                Optional.of(parseNode(sizeResponse.node).value.strip()),
                 members,
                 directoryResponse.index);
     }
@@ -111,7 +110,7 @@ final class V2DiscoveryRegistry implements DiscoveryRegistry {
         // URLs.
         KeysResponse existingResponse = sendAndParse("/" + member.id(), "");
         if (existingResponse.errorCode == 0
-                && parseNode(existingResponse.parseNode).value.equals(member.value())) return;
+                && parseNode(existingResponse.node).value.equals(member.value())) return;
         throw DiscoverySession.joinFailure(
                 "found duplicate id",
                 "another member has registered with the same --initial-advertise-peer-urls, "

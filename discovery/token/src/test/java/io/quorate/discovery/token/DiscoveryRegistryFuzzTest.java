@@ -20,7 +20,7 @@ class DiscoveryRegistryFuzzTest {
     @FuzzTarget(allowedExceptions = DiscoveryException.class)
     void response(byte[] input) {
         var response = registry.parseResponse(200, Optional.empty(), new String(input, UTF_8));
-        for (V2DiscoveryRegistry.Node node : V2DiscoveryRegistry.childNodes(response.parseNode())) {
+        for (V2DiscoveryRegistry.Node node : V2DiscoveryRegistry.childNodes(response.node())) {
             InitialCluster members = InitialCluster.parse(node.value(), "token");
             assertEquals(members, InitialCluster.parse(members.toString(), "token"));
         }

@@ -165,7 +165,7 @@ final class ProxyCommandTest {
                     Client tlsClient =
                             Client.connect(
                                     ClientConfig.of(tlsProxy.address().text())
-                                            .withTls(ClientTlsConfig.trusting(certificate)))) {
+                                            .withTls(ClientTlsConfig.forCaFile(certificate)))) {
                 assertEquals("https", tlsProxy.address().scheme());
                 String body = httpsGet(tlsProxy.address().text() + "/proxy/metrics", certificate);
                 assertTrue(body.contains("\netcd_grpc_proxy_"), body);
@@ -181,7 +181,7 @@ final class ProxyCommandTest {
     private static String httpsGet(String url, Path trustedCertificate) throws Exception {
         var connection = (HttpsURLConnection) URI.create(url).toURL().openConnection();
         connection.setSSLSocketFactory(
-                ClientTlsConfig.trusting(trustedCertificate).context().getSocketFactory());
+                ClientTlsConfig.forCaFile(trustedCertificate).context().getSocketFactory());
         try (InputStream body = connection.getInputStream()) {
             return new String(body.readAllBytes(), StandardCharsets.UTF_8);
         }

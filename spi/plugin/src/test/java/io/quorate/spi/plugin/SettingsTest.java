@@ -14,7 +14,7 @@ import java.util.Map;
 class SettingsTest {
     private enum SyncPolicy {
         ALWAYS,
-        NOW_AND_THEN
+        EVERY_SECOND
     }
 
     private static Settings settingsWith(String key, String value) {
@@ -95,11 +95,11 @@ class SettingsTest {
                 errorMessage(() -> settingsWith("k", "yes").getBoolean("k", true))
                         .contains("true or false"));
         assertEquals(
-                SyncPolicy.NOW_AND_THEN,
-                settingsWith("k", "now-and-then").getEnum("k", SyncPolicy.ALWAYS));
+                SyncPolicy.EVERY_SECOND,
+                settingsWith("k", "every-second").getEnum("k", SyncPolicy.ALWAYS));
         assertTrue(
                 errorMessage(() -> settingsWith("k", "never").getEnum("k", SyncPolicy.ALWAYS))
-                        .contains("one of always, now-and-then"));
+                        .contains("one of always, every-second"));
     }
 
     @Test

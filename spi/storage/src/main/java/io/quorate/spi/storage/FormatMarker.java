@@ -81,9 +81,9 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
             throw new StorageException.IncompatibleFormatException(
                     directory
                             + " holds a "
-                            + partName(storedMarker.part)
+                            + describe(storedMarker.part)
                             + ", not a "
-                            + partName(part)
+                            + describe(part)
                             + "; check the data directories in the configuration.");
         }
         if (storedMarker.format > format) {
@@ -146,6 +146,13 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
         CRC32C crc = new CRC32C();
         crc.update(lines.getBytes(StandardCharsets.UTF_8));
         return lines + "crc=" + Long.toHexString(crc.getValue()) + "\n";
+    }
+
+    private static String describe(StorageProvider.Part part) {
+        return switch (part) {
+            case LOG -> "Raft log";
+            case STATE -> "state store";
+        };
     }
 
     private static String partName(StorageProvider.Part part) {

@@ -24,7 +24,7 @@ class FormatMarkerFuzzTest {
                 StorageException.IncompatibleFormatException.class
             },
             maxLength = 256)
-    void stamp(byte[] input) throws IOException {
+    void marker(byte[] input) throws IOException {
         var crc = new CRC32C();
         crc.update(input);
         String text = new String(input, ISO_8859_1) + "crc=%x\n".formatted(crc.getValue());
@@ -34,7 +34,7 @@ class FormatMarkerFuzzTest {
         assertTrue(format == 1 || format == 2, text);
     }
 
-    static List<String> stampSeeds() {
+    static List<String> markerSeeds() {
         return List.of("plugin=file\npart=log\nformat=1\n");
     }
 }

@@ -51,7 +51,7 @@ class FormatMarkerTest {
                 rejectionMessage(new FormatMarker("file", Part.LOG, 2)));
         assertEquals(
                 directory
-                        + " holds a log, not a state; check the data directories in the"
+                        + " holds a Raft log, not a state store; check the data directories in the"
                         + " configuration.",
                 rejectionMessage(new FormatMarker("file", Part.STATE, 3)));
     }

@@ -38,7 +38,7 @@ public record ClientTlsConfig(
     }
 
     /** Returns a configuration that trusts the CA certificates in the given file. */
-    public static ClientTlsConfig trusting(Path caFile) {
+    public static ClientTlsConfig forCaFile(Path caFile) {
         return new ClientTlsConfig(
                 Optional.of(caFile), Optional.empty(), Optional.empty(), false, Optional.empty());
     }
@@ -47,7 +47,7 @@ public record ClientTlsConfig(
      * Returns a configuration for mutual TLS that trusts {@code caFile} and presents the given
      * client certificate.
      */
-    public static ClientTlsConfig mutual(Path caFile, Path certificate, Path key) {
+    public static ClientTlsConfig forMutualTls(Path caFile, Path certificate, Path key) {
         return new ClientTlsConfig(
                 Optional.of(caFile),
                 Optional.of(certificate),

@@ -217,7 +217,7 @@ final class ClientTlsConfigIT {
         Client client =
                 newClient(
                         startServer("server", false),
-                        Optional.of(ClientTlsConfig.trusting(file("server.crt"))));
+                        Optional.of(ClientTlsConfig.forCaFile(file("server.crt"))));
         client.kv().put("a", "x".repeat(1_000_000));
         assertEquals(1_000_000, client.kv().get("a").orElseThrow().getValue().size());
     }
@@ -227,7 +227,7 @@ final class ClientTlsConfigIT {
         String endpoint = startServer("server", true);
         for (String key : List.of("client.key", "client.old.key")) {
             ClientTlsConfig tls =
-                    ClientTlsConfig.mutual(file("server.crt"), file("client.crt"), file(key));
+                    ClientTlsConfig.forMutualTls(file("server.crt"), file("client.crt"), file(key));
             newClient(endpoint, Optional.of(tls)).kv().put("a", "1");
         }
         assertEquals(3, cluster.revision());
@@ -242,7 +242,7 @@ final class ClientTlsConfigIT {
     void mutualTlsServerRejectsClientWithoutCertificate() throws IOException {
         assertRequestFails(
                 startServer("server", true),
-                Optional.of(ClientTlsConfig.trusting(file("server.crt"))));
+                Optional.of(ClientTlsConfig.forCaFile(file("server.crt"))));
         assertEquals(1, cluster.revision());
     }
 
@@ -250,13 +250,13 @@ final class ClientTlsConfigIT {
     void untrustedServerIsRejected() throws IOException {
         String endpoint = startServer("server", false);
         assertRequestFails(endpoint, Optional.empty());
-        assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
+        assertRequestFails(endpoint, Optional.of(ClientTlsConfig.forCaFile(file("other.crt"))));
     }
 
     @Test
     void hostNameMustMatchUnlessServerNameIsSet() throws IOException {
         String endpoint = startServer("other", false);
-        assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(file("other.crt"))));
+        assertRequestFails(endpoint, Optional.of(ClientTlsConfig.forCaFile(file("other.crt"))));
         ClientTlsConfig tlsWithServerName =
                 new ClientTlsConfig(
                         Optional.of(file("other.crt")),
@@ -284,14 +284,15 @@ final class ClientTlsConfigIT {
         String endpoint = startServer("server", false);
         Path missingFile = file("missing.crt");
         assertTrue(
-                assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(missingFile)))
+                assertRequestFails(endpoint, Optional.of(ClientTlsConfig.forCaFile(missingFile)))
                         .contains(missingFile.toString()));
         Path key = file("server.key");
         assertTrue(
-                assertRequestFails(endpoint, Optional.of(ClientTlsConfig.trusting(key)))
+                assertRequestFails(endpoint, Optional.of(ClientTlsConfig.forCaFile(key)))
                         .contains(key + " contains no PEM certificate"));
         ClientTlsConfig tlsWithCertificateAsKey =
-                ClientTlsConfig.mutual(file("server.crt"), file("client.crt"), file("client.crt"));
+                ClientTlsConfig.forMutualTls(
+                        file("server.crt"), file("client.crt"), file("client.crt"));
         assertTrue(
                 assertRequestFails(endpoint, Optional.of(tlsWithCertificateAsKey))
                         .contains("contains no PEM private key"));

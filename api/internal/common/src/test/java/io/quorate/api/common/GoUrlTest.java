@@ -85,7 +85,7 @@ final class GoUrlTest {
             String actual = describeParseResult(urls.get(i));
             if (!withoutIpErrorDetail(expected).equals(withoutIpErrorDetail(actual))) {
                 differences.add(
-                        "%s%n  Go:   %s%n  ours: %s%n".formatted(urls.get(i), expected, actual));
+                        "%s%n  Go:    %s%n  GoUrl: %s%n".formatted(urls.get(i), expected, actual));
             }
         }
         assertTrue(

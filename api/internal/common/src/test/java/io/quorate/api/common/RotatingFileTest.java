@@ -45,7 +45,7 @@ class RotatingFileTest {
     @Test
     void oversizedLineGetsItsOwnFile() throws IOException {
         try (RotatingFile log = openLog(new RotationConfig(4, 0, 0, false, false))) {
-            write(log, "longer than that\n");
+            write(log, "oversized line\n");
             write(log, "x\n");
         }
         assertEquals(2, fileNames().size());
@@ -54,7 +54,7 @@ class RotatingFileTest {
 
     @Test
     void existingContentCountsTowardSize() throws IOException {
-        Files.writeString(directory.resolve("etcd.log"), "of an earlier start\n");
+        Files.writeString(directory.resolve("etcd.log"), "from a previous run\n");
         try (RotatingFile log = openLog(new RotationConfig(21, 0, 0, false, false))) {
             write(log, "x\n");
         }
@@ -78,7 +78,7 @@ class RotatingFileTest {
 
     @Test
     void deletesExpiredBackupsButNotUnrelatedFiles() throws IOException {
-        Files.writeString(directory.resolve("etcd-of-somebody.log"), "");
+        Files.writeString(directory.resolve("etcd-unrelated.log"), "");
         Files.writeString(directory.resolve("etcd-2026-01-01T00-00-00.000.log.gz"), "");
         try (RotatingFile log = openLog(new RotationConfig(1, 7, 0, false, false))) {
             write(log, "a");
@@ -93,7 +93,7 @@ class RotatingFileTest {
                 List.of(
                         "etcd-2026-02-06T23-59-58.250.log",
                         "etcd-2026-02-08T23-59-58.250.log",
-                        "etcd-of-somebody.log",
+                        "etcd-unrelated.log",
                         "etcd.log"),
                 fileNames());
     }

@@ -15,6 +15,7 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -35,8 +36,8 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
     private final boolean headRequest;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream(256);
 
-    @SuppressWarnings("NullAway.Init") // Jersey writes the status and headers before it commits.
-    private ResponseHead head;
+    /** Null until Jersey writes the status and headers, which it does before it commits. */
+    private @Nullable ResponseHead head;
 
     private @Nullable StreamingBody streamingBody;
 
@@ -114,9 +115,9 @@ final class JerseyResponseWriter implements ContainerResponseWriter {
     @Override
     public void commit() {
         if (streamingBody == null) {
-            response.send(head, body.toByteArray());
+            response.send(Objects.requireNonNull(head), body.toByteArray());
         } else {
-            response.begin(head);
+            response.begin(Objects.requireNonNull(head));
         }
     }
 

@@ -49,7 +49,7 @@ class JerseyHandlerTest {
     }
 
     /** A resource with plain and streaming responses. */
-    @Path("/things")
+    @Path("/items")
     public static final class ThingsResource {
         private final EventSource events;
 
@@ -61,7 +61,7 @@ class JerseyHandlerTest {
         @GET
         @Path("{name}")
         public String get(@PathParam("name") String name) {
-            return "thing " + name;
+            return "item: " + name;
         }
 
         @PUT
@@ -99,7 +99,7 @@ class JerseyHandlerTest {
                 HttpListener.start(
                         MemberUrl.parse("http://127.0.0.1:0"),
                         HttpRouting.builder(),
-                        Optional.of(new JerseyHandler("/things", 5, this::resources)),
+                        Optional.of(new JerseyHandler("/items", 5, this::resources)),
                         Optional.empty(),
                         false,
                         config -> {});
@@ -113,8 +113,8 @@ class JerseyHandlerTest {
 
     private boolean fastPath(RawRequest request, HttpResponseWriter response) {
         String path = request.head().path();
-        if (path.equals("/things/broken")) throw new IllegalStateException("planted");
-        if (!path.equals("/things/hot")) return false;
+        if (path.equals("/items/broken")) throw new IllegalStateException("injected failure");
+        if (!path.equals("/items/fast-path")) return false;
         String length = Integer.toString(request.body().length);
         response.send(new ResponseHead(200, HeaderFields.of("X-Length", length)), new byte[0]);
         return true;
@@ -171,13 +171,13 @@ class JerseyHandlerTest {
     void resourcesAreLoadedOnFirstRequest() throws IOException {
         assertEquals(0, loadCount.get());
         try (RawConnection connection = new RawConnection()) {
-            connection.send("HEAD /things/a", "");
+            connection.send("HEAD /items/a", "");
             assertEquals("200 7", connection.readStatusAndHeader("Content-Length"));
-            connection.send("PUT /things/a{b}?q=|", "body");
+            connection.send("PUT /items/a{b}?q=|", "body");
             assertEquals("201 4", connection.readStatusAndHeader("X-Length"));
-            connection.send("PUT /things/a", "a longer body");
+            connection.send("PUT /items/a", "a longer body");
             assertEquals("201 6", connection.readStatusAndHeader("X-Length"));
-            connection.send("GET /things/a/b", "");
+            connection.send("GET /items/a/b", "");
             assertEquals("404 0", connection.readStatusAndHeader("Content-Length"));
         }
         assertEquals(1, loadCount.get());
@@ -186,9 +186,9 @@ class JerseyHandlerTest {
     @Test
     void fastPathPrecedesResourcesAndItsFailureReturns500() throws IOException {
         try (RawConnection connection = new RawConnection()) {
-            connection.send("PUT /things/hot", "body");
+            connection.send("PUT /items/fast-path", "body");
             assertEquals("200 4", connection.readStatusAndHeader("X-Length"));
-            connection.send("PUT /things/broken", "body");
+            connection.send("PUT /items/broken", "body");
             assertEquals("500 none", connection.readStatusAndHeader("X-Length"));
         }
     }
@@ -196,14 +196,14 @@ class JerseyHandlerTest {
     @Test
     void streamingBodyFollowsHeadersAndConnectionIsReused() throws Exception {
         try (RawConnection connection = new RawConnection()) {
-            connection.send("GET /things", "");
+            connection.send("GET /items", "");
             assertEquals("200 yes", connection.readStatusAndHeader("X-Early"));
-            events.lines.add("news\n");
-            for (String line : new String[] {"5", "news", "", "0", ""}) {
+            events.lines.add("data\n");
+            for (String line : new String[] {"5", "data", "", "0", ""}) {
                 assertEquals(line, connection.in.readLine());
             }
             events.closed.await();
-            connection.send("HEAD /things/a", "");
+            connection.send("HEAD /items/a", "");
             assertEquals("200 7", connection.readStatusAndHeader("Content-Length"));
         }
     }
@@ -211,7 +211,7 @@ class JerseyHandlerTest {
     @Test
     void disconnectInterruptsStreamingBody() throws Exception {
         try (RawConnection connection = new RawConnection()) {
-            connection.send("GET /things", "");
+            connection.send("GET /items", "");
             assertEquals("200 yes", connection.readStatusAndHeader("X-Early"));
         }
         events.interrupted.await();

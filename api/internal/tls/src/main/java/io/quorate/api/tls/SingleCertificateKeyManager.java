@@ -23,7 +23,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
  * JDK's key managers present a certificate only if the peer lists its issuer.
  */
 final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
-    private static final String ALIAS = "own";
+    private static final String ALIAS = "default";
 
     private final X509Certificate[] chain;
     private final PrivateKey key;

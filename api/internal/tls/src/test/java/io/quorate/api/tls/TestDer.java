@@ -29,9 +29,9 @@ public final class TestDer {
         return Der.tagged(2, value.toByteArray());
     }
 
-    /** Encodes a one-byte BIT STRING with {@code unused} trailing padding bits. */
-    public static byte[] bitString(int unused, int value) {
-        return Der.tagged(3, new byte[] {(byte) unused, (byte) value});
+    /** Encodes a one-byte BIT STRING with {@code unusedBits} trailing padding bits. */
+    public static byte[] bitString(int unusedBits, int value) {
+        return Der.tagged(3, new byte[] {(byte) unusedBits, (byte) value});
     }
 
     public static byte[] booleanTrue() {

@@ -104,7 +104,7 @@ public final class AotWarmup {
             List<Member> members, SelfSignedCertificates.CertificateFiles certificateFiles)
             throws Exception {
         List<CompletableFuture<Void>> clientFutures = new ArrayList<>();
-        ClientTlsConfig tls = ClientTlsConfig.trusting(certificateFiles.certificate());
+        ClientTlsConfig tls = ClientTlsConfig.forCaFile(certificateFiles.certificate());
         for (Member member : members) {
             clientFutures.add(
                     startClient(ClientConfig.of(member.plainUrl), member.name + "/plain/"));

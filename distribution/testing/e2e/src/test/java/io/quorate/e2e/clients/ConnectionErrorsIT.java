@@ -76,7 +76,7 @@ final class ConnectionErrorsIT {
         assertFails(
                 Reason.INVALID_TLS_FILES, "does not match", httpsUrl, mutualTls("good", "expired"));
         ClientTlsConfig wrongCa =
-                ClientTlsConfig.trusting(Path.of(certificates.certificate("expired")));
+                ClientTlsConfig.forCaFile(Path.of(certificates.certificate("expired")));
         assertFails(Reason.UNKNOWN_AUTHORITY, "signed by unknown authority", httpsUrl, wrongCa);
         assertFails(
                 Reason.HOST_NAME_MISMATCH, "not 127.0.0.2", "https://127.0.0.2" + port, validTls);
@@ -86,7 +86,7 @@ final class ConnectionErrorsIT {
                     Reason.CLIENT_CERTIFICATE_MISSING,
                     "",
                     httpsUrl,
-                    ClientTlsConfig.trusting(Path.of(certificates.ca())));
+                    ClientTlsConfig.forCaFile(Path.of(certificates.ca())));
             assertFails(
                     Reason.CLIENT_CERTIFICATE_REJECTED,
                     "",
@@ -136,7 +136,7 @@ final class ConnectionErrorsIT {
     }
 
     private static ClientTlsConfig mutualTls(String certificate, String key) {
-        return ClientTlsConfig.mutual(
+        return ClientTlsConfig.forMutualTls(
                 Path.of(certificates.ca()),
                 Path.of(certificates.certificate(certificate)),
                 Path.of(certificates.key(key)));

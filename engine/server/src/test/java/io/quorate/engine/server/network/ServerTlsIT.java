@@ -124,7 +124,7 @@ final class ServerTlsIT {
         long start = System.nanoTime();
         try (SSLSocket establishedSocket =
                         (SSLSocket)
-                                ClientTlsConfig.trusting(trustedCertFile)
+                                ClientTlsConfig.forCaFile(trustedCertFile)
                                         .context()
                                         .getSocketFactory()
                                         .createSocket(url.host(), url.port());
@@ -229,7 +229,7 @@ final class ServerTlsIT {
         Path trustedCertFile = directory.resolve(name + "/fixtures/client/cert.pem");
         return Client.connect(
                 ClientConfig.of(server.clientUrls().getFirst().text())
-                        .withTls(ClientTlsConfig.trusting(trustedCertFile)));
+                        .withTls(ClientTlsConfig.forCaFile(trustedCertFile)));
     }
 
     private String httpsGet(String name, MemberUrl url, String path) throws Exception {
@@ -237,7 +237,7 @@ final class ServerTlsIT {
         HttpsURLConnection connection =
                 (HttpsURLConnection) URI.create(url.text() + path).toURL().openConnection();
         connection.setSSLSocketFactory(
-                ClientTlsConfig.trusting(trustedCertFile).context().getSocketFactory());
+                ClientTlsConfig.forCaFile(trustedCertFile).context().getSocketFactory());
         try (InputStream in = connection.getInputStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -118,7 +118,7 @@ public abstract class DiscoveryContract {
         try {
             assertComplete(
                     "a", members(), earlyResult.get(SHORT_WAIT.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (TimeoutException waiting) {
+        } catch (TimeoutException expected) {
             assertFalse(earlyResult.isDone());
         }
         Map<String, InitialCluster> results = discoverAll(members(), settings);

@@ -87,7 +87,7 @@ public abstract class BlackBoxContract {
     void stateNeverReturnsCorruptedData() throws IOException {
         Assumptions.assumeTrue(
                 provider().parts().contains(Part.STATE), "the provider has no state store");
-        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
         StateStore store = openState(storeDirectory);
         Random workloadRandom = new Random(21);
         StateModel model = StateModel.of(store);
@@ -123,7 +123,7 @@ public abstract class BlackBoxContract {
     void logNeverReturnsCorruptedData() throws IOException {
         Assumptions.assumeTrue(
                 provider().parts().contains(Part.LOG), "the provider has no Raft log");
-        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
         RaftLog log = openLog(storeDirectory);
         for (int i = 1; i <= 100; i++) {
             RaftLogContract.await(
@@ -207,7 +207,7 @@ public abstract class BlackBoxContract {
     void unsyncedCommitsAreAtomicAfterPowerLoss() throws IOException {
         Assumptions.assumeTrue(
                 provider().parts().contains(Part.STATE), "the provider has no state store");
-        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
         StateStore store = openState(storeDirectory);
         Random random = new Random(22);
         List<StateModel> commits = new ArrayList<>();

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 
 /**
  * Truncates and deletes the files of a store, as an interrupted copy, a file system repair or an
- * operator might. Each damaged copy must either hold all acknowledged data, or be rejected with a
- * {@link StorageException.CorruptionException} that names the directory and recommends a restore.
+ * operator might. Each incomplete copy must either hold all acknowledged data, or be rejected with
+ * a {@link StorageException.CorruptionException} that names the directory and recommends a restore.
  * Not thread-safe.
  */
 final class FileLossInjector {
@@ -34,7 +34,7 @@ final class FileLossInjector {
     private final Map<String, Set<Integer>> recordBoundaries = new HashMap<>();
     private Map<String, byte[]> lastImage = Map.of();
 
-    /** Creates the damaged copies below {@code scratchDirectory}. */
+    /** Creates the incomplete copies below {@code scratchDirectory}. */
     FileLossInjector(Path scratchDirectory) {
         this.scratchDirectory = scratchDirectory;
     }

@@ -355,7 +355,7 @@ public abstract class ReopenContract {
     @Test
     void firstOpenWritesFormatMarker() throws IOException {
         for (Part part : provider().parts()) {
-            Path storeDirectory = Files.createTempDirectory(directory, "home");
+            Path storeDirectory = Files.createTempDirectory(directory, "store");
             if (part == Part.LOG) openLog(storeDirectory).close();
             else openState(storeDirectory).close();
             assertEquals(
@@ -366,7 +366,7 @@ public abstract class ReopenContract {
 
     @Test
     void closedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
-        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
         FileLossInjector injector = new FileLossInjector(directory);
         for (long writeCount : WRITES_BEFORE_LOSS) {
             LogModel model;
@@ -399,7 +399,7 @@ public abstract class ReopenContract {
 
     @Test
     void closedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws IOException {
-        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
         FileLossInjector injector = new FileLossInjector(directory);
         for (long writeCount : WRITES_BEFORE_LOSS) {
             StateModel model;
@@ -430,7 +430,7 @@ public abstract class ReopenContract {
     @Test
     void killedLogWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
         assumePart(Part.LOG);
-        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
         long acknowledgedIndex =
                 WriterProcess.start(provider(), "log", storeDirectory, smallLogSettings())
                         .killAfter(1);
@@ -447,7 +447,7 @@ public abstract class ReopenContract {
     @Test
     void killedStateWithTruncatedOrMissingFilesIsRejectedOrComplete() throws Exception {
         assumePart(Part.STATE);
-        Path storeDirectory = Files.createDirectory(directory.resolve("home"));
+        Path storeDirectory = Files.createDirectory(directory.resolve("store"));
         long acknowledgedIndex =
                 WriterProcess.start(provider(), "state", storeDirectory, smallStateSettings())
                         .killAfter(3);

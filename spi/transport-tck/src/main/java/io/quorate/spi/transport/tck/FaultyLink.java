@@ -36,11 +36,11 @@ public final class FaultyLink implements AutoCloseable {
 
     /** Creates a healthy link from an ephemeral port to {@code target}. */
     public static FaultyLink to(InetSocketAddress target) {
-        return between(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), target);
+        return listenOn(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), target);
     }
 
     /** Creates a healthy link from {@code address}, which must be unbound, to {@code target}. */
-    public static FaultyLink between(InetSocketAddress address, InetSocketAddress target) {
+    public static FaultyLink listenOn(InetSocketAddress address, InetSocketAddress target) {
         try {
             ServerSocket serverSocket = new ServerSocket();
             serverSocket.setReuseAddress(true);

@@ -592,10 +592,10 @@ public abstract class TransportContract {
     void senderWaitsForSlowSnapshotInstallation() throws Exception {
         TestPeer a = openPeer(1);
         TestPeer b = openPeer(2);
-        CountDownLatch installed = new CountDownLatch(1);
+        CountDownLatch finishInstall = new CountDownLatch(1);
         b.setSnapshotReader(in -> {
             byte[] snapshotBytes = in.readAllBytes();
-            await(installed);
+            await(finishInstall);
             return snapshotBytes;
         });
         a.transport.putPeer(b.asPeer());
@@ -605,7 +605,7 @@ public abstract class TransportContract {
         assertThrows(
                 java.util.concurrent.TimeoutException.class,
                 () -> sendFuture.get(4, TimeUnit.SECONDS));
-        installed.countDown();
+        finishInstall.countDown();
         sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -645,7 +645,7 @@ public abstract class TransportContract {
     @Tag("TL-04")
     void untrustedCertificateIsRejected(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
-        TestKeyPair trustedKeyPair = TestKeyPair.generate(directory, "good");
+        TestKeyPair trustedKeyPair = TestKeyPair.generate(directory, "trusted");
         TestKeyPair untrustedKeyPair = TestKeyPair.generate(directory, "other");
         TestPeer a =
                 openPeer(
@@ -801,7 +801,7 @@ public abstract class TransportContract {
     /** Makes a peer reachable at a previously unbound address. */
     private FaultyLink openLinkAt(InetSocketAddress address, TestPeer to) throws IOException {
         assumeTrue(usesTcp());
-        FaultyLink link = FaultyLink.between(address, to.address());
+        FaultyLink link = FaultyLink.listenOn(address, to.address());
         resources.add(link);
         return link;
     }

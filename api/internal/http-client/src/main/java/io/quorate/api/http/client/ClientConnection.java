@@ -48,6 +48,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -77,10 +78,7 @@ final class ClientConnection implements ModalCloseable {
      * The underlying socket, which unlike the TLS socket never blocks on close; null before the
      * first connection attempt.
      */
-    @SuppressWarnings(
-            "NullAway.Init") // Only close() may read the field before connect() sets it, and
-    // close() tolerates null.
-    private volatile Socket socket;
+    private volatile @Nullable Socket socket;
 
     private volatile boolean closed;
     private volatile boolean timedOut;
@@ -107,9 +105,10 @@ final class ClientConnection implements ModalCloseable {
         CompletableFuture<Void> timer = scheduleClose(headerDeadline);
         try {
             if (httpConnection == null) connect(headerDeadline);
-            socket.setSoTimeout(Math.clamp(request.readTimeout().toMillis(), 0, Integer.MAX_VALUE));
+            socket().setSoTimeout(
+                            Math.clamp(request.readTimeout().toMillis(), 0, Integer.MAX_VALUE));
             if (httpConnection == null) {
-                httpConnection = newHttpConnection(origin.isSecure() ? handshake() : socket);
+                httpConnection = newHttpConnection(origin.isSecure() ? handshake() : socket());
             }
             HttpCoreContext context = HttpCoreContext.create();
             ClassicHttpRequest message = toHttpCoreRequest(request);
@@ -153,7 +152,7 @@ final class ClientConnection implements ModalCloseable {
     private Socket handshake() throws IOException, HttpException {
         if (proxy.isPresent()) openTunnel();
         try {
-            SSLSocket tlsSocket = tls.wrap(socket, origin.serverName(), origin.port());
+            SSLSocket tlsSocket = tls.wrap(socket(), origin.serverName(), origin.port());
             SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             tlsSocket.setSSLParameters(parameters);
@@ -180,14 +179,14 @@ final class ClientConnection implements ModalCloseable {
         for (int i = 0; i < addresses.size(); i++) {
             setSocketIfOpen(SocketChannel.open().socket());
             try {
-                socket.setTcpNoDelay(true);
-                socket.setKeepAlive(true);
-                socket.connect(
-                        new InetSocketAddress(addresses.get(i), server.port()),
-                        connectTimeoutMillis(deadline, addresses.size() - i));
+                socket().setTcpNoDelay(true);
+                socket().setKeepAlive(true);
+                socket().connect(
+                                new InetSocketAddress(addresses.get(i), server.port()),
+                                connectTimeoutMillis(deadline, addresses.size() - i));
                 return;
             } catch (SocketException | SocketTimeoutException e) {
-                socket.close();
+                socket().close();
                 if (firstFailure == null) {
                     firstFailure = e instanceof SocketException ? toConnectException(e) : e;
                 }
@@ -212,6 +211,10 @@ final class ClientConnection implements ModalCloseable {
         return failure;
     }
 
+    private Socket socket() {
+        return Objects.requireNonNull(socket);
+    }
+
     private void setSocketIfOpen(Socket newSocket) throws IOException {
         socket = newSocket;
         // Checked after the assignment, so that either this thread or close() observes the other's
@@ -225,7 +228,9 @@ final class ClientConnection implements ModalCloseable {
         connectRequest.addHeader(HttpHeaders.HOST, origin.authority());
         int status =
                 EXECUTOR.execute(
-                                connectRequest, newHttpConnection(socket), HttpCoreContext.create())
+                                connectRequest,
+                                newHttpConnection(socket()),
+                                HttpCoreContext.create())
                         .getCode();
         if (status / 100 != 2) {
             throw new ConnectException(

@@ -97,7 +97,7 @@ public final class HttpClient implements AutoCloseable {
                     return pooledConnection.exchange(request, headerDeadline, deadline);
                 } catch (InterruptedIOException | ProtocolException e) {
                     throw e;
-                } catch (IOException stale) {
+                } catch (IOException staleConnection) {
                     // Retried below.
                 }
             }

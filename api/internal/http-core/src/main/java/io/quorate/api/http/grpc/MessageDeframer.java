@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
@@ -205,18 +206,16 @@ public final class MessageDeframer {
         return Optional.empty();
     }
 
-    @SuppressWarnings("NullAway") // startBody() has allocated the body.
     private void growBody(int requiredBytes) {
-        if (requiredBytes > body.length) {
-            body =
-                    Arrays.copyOf(
-                            body, Math.min(bodyLength, Math.max(requiredBytes, body.length * 2)));
+        byte[] current = Objects.requireNonNull(body);
+        if (requiredBytes > current.length) {
+            int capacity = Math.min(bodyLength, Math.max(requiredBytes, current.length * 2));
+            body = Arrays.copyOf(current, capacity);
         }
     }
 
-    @SuppressWarnings("NullAway") // startBody() has allocated the body.
     private void completeMessage() {
-        completeMessages.add(new Message(body, prefix[0] == 1));
+        completeMessages.add(new Message(Objects.requireNonNull(body), prefix[0] == 1));
         if (earlyCreditBytes > 0) {
             completedEarlyCreditBytes = earlyCreditBytes;
             earlyCreditBytes = 0;

@@ -90,7 +90,9 @@ class HttpListenerFuzzTest {
     private final ProtocolSelector protocolSelector =
             new ProtocolSelector(Optional.empty(), "", List.of(http1Selector, http2Selector));
 
-    /** The number of requests that Helidon has routed since our parser accepted the last one. */
+    /**
+     * The number of requests that Helidon has routed since the HTTP/1 parser accepted the last one.
+     */
     private int helidonRequestCount;
 
     private boolean requestSmuggled;
@@ -184,7 +186,7 @@ class HttpListenerFuzzTest {
      * end.
      */
     @FuzzTarget(saveGeneratedInputs = false)
-    void http2Page(byte[] input) {
+    void http2Bridge(byte[] input) {
         helidonRequestCount = 0;
         requestSmuggled = false;
         HttpHandler handler =
@@ -244,7 +246,7 @@ class HttpListenerFuzzTest {
         }
     }
 
-    static List<byte[]> http2PageSeeds() {
+    static List<byte[]> http2BridgeSeeds() {
         String request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
         return List.of(
                 http2Request("GET", "/even?q=1", "", "accept", "*/*"),

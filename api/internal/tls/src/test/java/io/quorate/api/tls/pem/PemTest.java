@@ -125,7 +125,7 @@ final class PemTest {
                         "subject=a\n" + CERTIFICATE_PEM + "\nsubject=b\n" + CERTIFICATE_PEM));
         assertEquals(1, countCertificates("\ufeff" + CERTIFICATE_PEM.replace("\n", " \r\n")));
         assertEquals(
-                1, countCertificates(CERTIFICATE_PEM.replaceFirst("\n", "\nComment: ours\n\n")));
+                1, countCertificates(CERTIFICATE_PEM.replaceFirst("\n", "\nComment: test\n\n")));
         assertEquals(
                 1,
                 countCertificates(

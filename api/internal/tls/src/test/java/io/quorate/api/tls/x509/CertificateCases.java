@@ -324,7 +324,7 @@ final class CertificateCases {
         addServerCase(
                 "not yet valid", EXPIRED, localhostCertificate().validDays(1, 9).signWith(root));
         IssuedCertificate expiredRoot =
-                new TestCertificateBuilder("gone").ca().validDays(-9, -1).selfSign();
+                new TestCertificateBuilder("expired root").ca().validDays(-9, -1).selfSign();
         addCase(
                 "expired root",
                 "localhost",
@@ -347,7 +347,7 @@ final class CertificateCases {
         addCase("trusted intermediate", "localhost", "", List.of(leaf), List.of(intermediate));
         IssuedCertificate secondIntermediate =
                 new TestCertificateBuilder("deep").ca().signWith(intermediate);
-        IssuedCertificate unrelatedCertificate = new TestCertificateBuilder("stranger").selfSign();
+        IssuedCertificate unrelatedCertificate = new TestCertificateBuilder("unrelated").selfSign();
         addServerCase(
                 "intermediates in arbitrary order",
                 "",
@@ -395,7 +395,7 @@ final class CertificateCases {
                 localhostCertificate().signWith(nonCaIssuer),
                 nonCaIssuer);
         IssuedCertificate crlSignOnlyCa =
-                new TestCertificateBuilder("mute")
+                new TestCertificateBuilder("crl-sign-only")
                         .ca()
                         .keyUsage(TestCertificateBuilder.CRL_SIGN)
                         .signWith(root);

@@ -40,7 +40,7 @@ import javax.net.ssl.SSLSocket;
 
 /**
  * Verifies that certificates are accepted and rejected as in Go, which etcd and its tools use. Each
- * case runs in a handshake with our implementation and in one with Go's.
+ * case runs in a handshake with this module and in one with Go.
  */
 @Timeout(300)
 final class CertificateCasesTest {

@@ -25,6 +25,7 @@ import io.quorate.api.http.http2.frame.Http2Frames;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -72,8 +73,8 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
     private final int maxMessageBytes;
     private final boolean singleRequest;
 
-    @SuppressWarnings("NullAway.Init") // Set by start().
-    private Listener<RespT> listener;
+    /** Null until {@link #start}. */
+    private @Nullable Listener<RespT> listener;
 
     private Compressor compressor = Codec.Identity.NONE;
     private boolean compressMessages = true;
@@ -499,6 +500,10 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         return readyPending ? Event.READY : Event.IDLE;
     }
 
+    private Listener<RespT> listener() {
+        return Objects.requireNonNull(listener);
+    }
+
     private void dispatch(Event event) {
         try {
             switch (event) {
@@ -508,18 +513,18 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                         metadata = headers;
                         headers = null;
                     }
-                    listener.onHeaders(metadata);
+                    listener().onHeaders(metadata);
                 }
-                case READY -> listener.onReady();
+                case READY -> listener().onReady();
                 case MESSAGE -> {
                     Optional<MessageDeframer.Message> message = deframer.poll();
                     if (message.isPresent()) {
-                        listener.onMessage(parseResponse(message.get()));
+                        listener().onMessage(parseResponse(message.get()));
                     }
                 }
                 case CLOSE -> {
                     deframer.discard();
-                    listener.onClose(status, trailers);
+                    listener().onClose(status, trailers);
                 }
                 case IDLE -> throw new AssertionError(event);
             }

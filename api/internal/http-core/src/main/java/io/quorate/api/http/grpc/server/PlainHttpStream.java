@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Objects;
 
 /**
  * An HTTP/2 stream that carries a plain HTTP request instead of a gRPC call.
@@ -45,8 +46,7 @@ final class PlainHttpStream
      * The request listener; null until {@link HttpHandler#open} returns. The handler may respond
      * before then.
      */
-    @SuppressWarnings("NullAway.Init") // Set by open(), before any request data is delivered.
-    private volatile HttpRequestListener listener;
+    private volatile @Nullable HttpRequestListener listener;
 
     // Confined to the responding thread.
     private byte[] encodedExtraHeaders = EMPTY;
@@ -154,9 +154,9 @@ final class PlainHttpStream
         try {
             for (byte[] chunk = nextChunk(); chunk != null; chunk = nextChunk()) {
                 if (chunk == EMPTY) {
-                    listener.onRequestEnd();
+                    Objects.requireNonNull(listener).onRequestEnd();
                 } else {
-                    listener.onBody(chunk, 0, chunk.length);
+                    Objects.requireNonNull(listener).onBody(chunk, 0, chunk.length);
                     onConsumed(chunk.length);
                 }
             }

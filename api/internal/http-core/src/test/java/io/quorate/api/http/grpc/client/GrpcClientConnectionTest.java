@@ -37,7 +37,7 @@ final class GrpcClientConnectionTest {
     private static final MethodDescriptor<byte[], byte[]> FAIL =
             TestService.method("Fail", MethodDescriptor.MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> UNKNOWN_METHOD =
-            TestService.method("Nowhere", MethodDescriptor.MethodType.UNARY);
+            TestService.method("Unknown", MethodDescriptor.MethodType.UNARY);
     private static final Metadata.Key<String> TEXT_KEY =
             Metadata.Key.of("k", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<byte[]> BINARY_KEY =
@@ -360,10 +360,10 @@ final class GrpcClientConnectionTest {
         var pair = newConnectionPair();
         var call = pair.startCall(STREAM);
         pair.runUntilIdle();
-        pair.clientConnection.disconnected("gone");
+        pair.clientConnection.disconnected("connection lost");
         pair.runUntilIdle();
         assertEquals(Status.Code.UNAVAILABLE, call.status.getCode());
-        assertEquals("gone", call.status.getDescription());
+        assertEquals("connection lost", call.status.getDescription());
         assertFalse(NotProcessedException.isCauseOf(call.status));
         var lateCall = pair.startCall(ECHO).sendUnaryRequest(pseudoRandomBytes(1));
         pair.runUntilIdle();

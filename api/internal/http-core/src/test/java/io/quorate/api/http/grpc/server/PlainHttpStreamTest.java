@@ -27,14 +27,14 @@ final class PlainHttpStreamTest {
     private static final int WINDOW_BYTES = GrpcServerSettings.DEFAULTS.streamWindowBytes();
     private static final ResponseHead OK = new ResponseHead(200, HeaderFields.of("Kind", "plain"));
 
-    /** Handles {@code /page} and records the callbacks. */
+    /** Handles {@code /resource} and records the callbacks. */
     private static final class RecordingHandler implements HttpHandler {
         final List<String> events = new ArrayList<>();
         HttpResponseWriter response;
 
         @Override
         public boolean canHandle(HttpRequest request) {
-            return request.path().equals("/page");
+            return request.path().equals("/resource");
         }
 
         @Override
@@ -93,20 +93,20 @@ final class PlainHttpStreamTest {
 
     @Test
     void connectionServesPlainHttpAndGrpc() {
-        bufferRequestHeaders(1, "POST", "/page?x=1", false).data(1, ascii("body"), true).send();
+        bufferRequestHeaders(1, "POST", "/resource?x=1", false).data(1, ascii("body"), true).send();
         assertEquals(List.of("POST a:1 x=1", "body 4", "end"), handler.events);
         int writesBefore = client.sink.writeCount;
-        handler.response.addHeaders(HeaderFields.of("More", "of it"));
-        handler.response.send(OK, ascii("answer"));
+        handler.response.addHeaders(HeaderFields.of("Extra", "value"));
+        handler.response.send(OK, ascii("response"));
         var frames = client.takeFrames();
         assertEquals(List.of(Http2Frames.HEADERS, Http2Frames.DATA), frameTypes(frames));
         assertEquals(1, client.sink.writeCount - writesBefore);
         byte[] head = frames.get(0).payload();
         assertEquals("200", RawHttp2Client.headerValue(head, ":status"));
         assertEquals("plain", RawHttp2Client.headerValue(head, "kind"));
-        assertEquals("of it", RawHttp2Client.headerValue(head, "more"));
-        assertEquals("6", RawHttp2Client.headerValue(head, "content-length"));
-        assertArrayEquals(ascii("answer"), frames.get(1).payload());
+        assertEquals("value", RawHttp2Client.headerValue(head, "extra"));
+        assertEquals("8", RawHttp2Client.headerValue(head, "content-length"));
+        assertArrayEquals(ascii("response"), frames.get(1).payload());
         assertTrue(frames.get(1).endStream());
 
         client.headers(3, TestService.ECHO)
@@ -119,7 +119,7 @@ final class PlainHttpStreamTest {
 
     @Test
     void requestBodyIsReadWhileResponseIsStreamed() {
-        bufferRequestHeaders(1, "POST", "/page", false).data(1, ascii("one"), false).send();
+        bufferRequestHeaders(1, "POST", "/resource", false).data(1, ascii("one"), false).send();
         handler.response.begin(OK);
         handler.response.write(ascii("1"));
         assertEquals(
@@ -143,7 +143,7 @@ final class PlainHttpStreamTest {
     @Test
     void consumedBodyReplenishesStreamWindow() {
         byte[] chunk = new byte[Http2Frames.DEFAULT_MAX_FRAME_BYTES];
-        bufferRequestHeaders(1, "POST", "/page", false);
+        bufferRequestHeaders(1, "POST", "/resource", false);
         for (int sentBytes = 0; sentBytes < WINDOW_BYTES / 2; sentBytes += chunk.length) {
             client.data(1, chunk, false);
         }
@@ -160,7 +160,7 @@ final class PlainHttpStreamTest {
 
     @Test
     void slowClientAppliesBackpressure() {
-        bufferRequestHeaders(1, "GET", "/page", true).send();
+        bufferRequestHeaders(1, "GET", "/resource", true).send();
         handler.response.begin(OK);
         assertTrue(handler.response.isReady());
         // Exceeds the client's window by the readiness threshold.
@@ -176,9 +176,9 @@ final class PlainHttpStreamTest {
 
     @Test
     void resetAndDisconnectCancelRequests() {
-        bufferRequestHeaders(1, "GET", "/page", true).send();
+        bufferRequestHeaders(1, "GET", "/resource", true).send();
         client.frame(Http2Frames.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8}).send();
-        bufferRequestHeaders(3, "GET", "/page", true).send();
+        bufferRequestHeaders(3, "GET", "/resource", true).send();
         client.connection.disconnected();
         client.runTasks();
         assertEquals(
@@ -188,7 +188,7 @@ final class PlainHttpStreamTest {
 
     @Test
     void headResponseIsSingleFrame() {
-        bufferRequestHeaders(1, "HEAD", "/page", true).send();
+        bufferRequestHeaders(1, "HEAD", "/resource", true).send();
         handler.response.send(OK, ascii("not sent"));
         var headers = client.singleFrame(client.takeFrames(), Http2Frames.HEADERS);
         assertTrue(headers.endStream());
@@ -205,7 +205,7 @@ final class PlainHttpStreamTest {
     /** Browsers ping before they reuse a connection, and do not follow gRPC's keepalive policy. */
     @Test
     void pingPolicyDoesNotApplyToPlainHttpClient() {
-        bufferRequestHeaders(1, "GET", "/page", true).send();
+        bufferRequestHeaders(1, "GET", "/resource", true).send();
         for (int i = 0; i < 20; i++) client.bytes(Http2Frames.ping(false, i));
         assertTrue(client.send());
         assertEquals(20, client.takeFrames().size());

@@ -18,7 +18,7 @@ import java.util.Set;
 /**
  * Adds CORS headers to responses. With {@code *}, every response has them, even if the request has
  * no {@code Origin}; with a list of origins, only responses to those origins do. OPTIONS requests
- * are answered directly, for any path. Methods other than GET and HEAD must also pass the {@link
+ * are handled directly, for any path. Methods other than GET and HEAD must also pass the {@link
  * OriginPolicy}.
  */
 public final class CorsFilter implements Filter {

@@ -49,21 +49,21 @@ final class Http1ServerConnectionTest {
     private Socket socket;
 
     /**
-     * Echoes the request body for paths under {@code /call}. For {@code /call/live} and {@code
-     * /call/switch}, echoes each chunk as it arrives.
+     * Echoes the request body for paths under {@code /echo}. For {@code /echo/stream} and {@code
+     * /echo/switch}, echoes each chunk as it arrives.
      */
     private static final class EchoHandler implements HttpHandler {
         final CountDownLatch cancelled = new CountDownLatch(1);
 
         @Override
         public boolean canHandle(HttpRequest request) {
-            return request.path().startsWith("/call");
+            return request.path().startsWith("/echo");
         }
 
         @Override
         public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
-            boolean switchProtocols = request.path().equals("/call/switch");
-            boolean streaming = switchProtocols || request.path().equals("/call/live");
+            boolean switchProtocols = request.path().equals("/echo/switch");
+            boolean streaming = switchProtocols || request.path().equals("/echo/stream");
             if (streaming) response.begin(switchProtocols ? SWITCHING_PROTOCOLS : OK);
             return new HttpRequestListener() {
                 private String text = "";
@@ -104,9 +104,9 @@ final class Http1ServerConnectionTest {
         HttpRouting.Builder routing =
                 HttpRouting.builder()
                         .addFilter(new ConnectionCloseFilter())
-                        .any("/deaf", (request, response) -> response.send("what?"))
+                        .any("/ignore-body", (request, response) -> response.send("ignored"))
                         .any(
-                                "/page",
+                                "/route",
                                 (request, response) -> {
                                     byte[] body = request.content().inputStream().readAllBytes();
                                     response.send(
@@ -172,18 +172,18 @@ final class Http1ServerConnectionTest {
 
     @Test
     void connectionServesBothHandlerAndHelidonRoutes() throws IOException {
-        send(postRequest("/call", "one"));
+        send(postRequest("/echo", "one"));
         assertEquals(okResponse("one"), readUntil("one"));
-        send(postRequest("/page", "two"));
+        send(postRequest("/route", "two"));
         assertTrue(readUntil("<two>").startsWith("HTTP/1.1 200 OK\r\n"));
-        send("\r\n" + postRequest("/call", "three"));
+        send("\r\n" + postRequest("/echo", "three"));
         assertEquals(okResponse("three"), readUntil("three"));
-        send("POST /page HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+        send("POST /route HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
         send("2;x=y\r\nfo\r\n2\r\nur\r\n0\r\nTrailer: x\r\n\r\n");
         assertTrue(readUntil("<four>").startsWith("HTTP/1.1 200 OK\r\n"));
-        send("GET /page HTTP/1.1\r\nHost: x\r\n\r\n");
+        send("GET /route HTTP/1.1\r\nHost: x\r\n\r\n");
         assertTrue(readUntil("<>").startsWith("HTTP/1.1 200 OK\r\n"));
-        send("HEAD /call HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+        send("HEAD /echo HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
         assertEquals(
                 "HTTP/1.1 200 OK\r\nKind: call\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
                 readAll());
@@ -191,7 +191,7 @@ final class Http1ServerConnectionTest {
 
     @Test
     void pipelinedRequestsGetResponsesInOrder() throws IOException {
-        send(postRequest("/call", "1") + postRequest("/page", "2") + postRequest("/call", "3"));
+        send(postRequest("/echo", "1") + postRequest("/route", "2") + postRequest("/echo", "3"));
         assertEquals(okResponse("1"), readUntil("1\r\n\r\n1"));
         readUntil("<2>");
         assertEquals(okResponse("3"), readUntil("\r\n\r\n3"));
@@ -199,7 +199,7 @@ final class Http1ServerConnectionTest {
 
     @Test
     void requestAndResponseBodiesAreFullDuplex() throws IOException {
-        send("POST /call/live HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+        send("POST /echo/stream HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
         send("3\r\none\r\n");
         assertEquals(
                 "HTTP/1.1 200 OK\r\nKind: call\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n",
@@ -208,29 +208,29 @@ final class Http1ServerConnectionTest {
         assertEquals("3\r\ntwo\r\n", readUntil("two\r\n"));
         send("0\r\n\r\n");
         assertEquals("0\r\n\r\n", readUntil("0\r\n\r\n"));
-        send(postRequest("/call", "next"));
+        send(postRequest("/echo", "next"));
         assertEquals(okResponse("next"), readUntil("next"));
     }
 
     @Test
     void responseMayEndBeforeRequestBody() throws IOException {
-        send("POST /call/live HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+        send("POST /echo/stream HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
         send("4\r\nstop\r\n");
         readUntil("\r\n0\r\n\r\n");
-        send("4\r\nmore\r\n0\r\n\r\n" + postRequest("/call", "next"));
+        send("4\r\nmore\r\n0\r\n\r\n" + postRequest("/echo", "next"));
         assertEquals(okResponse("next"), readUntil("next"));
     }
 
     @Test
     void disconnectIsDetectedWhileResponseIsPending() throws Exception {
-        send(postRequest("/call", "wait"));
+        send(postRequest("/echo", "wait"));
         socket.close();
         ECHO_HANDLER.cancelled.await();
     }
 
     @Test
     void expectContinueGetsInterimResponse() throws IOException {
-        send("POST /call HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
+        send("POST /echo HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
         assertEquals("HTTP/1.1 100 Continue\r\n\r\n", readUntil("\r\n\r\n"));
         send("ok");
         assertEquals(okResponse("ok"), readUntil("ok"));
@@ -238,11 +238,15 @@ final class Http1ServerConnectionTest {
 
     @Test
     void routeMayLeaveRequestBodyUnread() throws IOException {
-        send(postRequest("/deaf", "one"));
-        readUntil("what?");
-        send("POST /deaf HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n");
-        readUntil("what?");
-        send("two\n" + postRequest("/call", "three"));
+        send(postRequest("/ignore-body", "one"));
+        readUntil("ignored");
+        send(
+                "POST /ignore-body HTTP/1.1\r\n"
+                        + "Host: x\r\n"
+                        + "Expect: 100-continue\r\n"
+                        + "Content-Length: 4\r\n\r\n");
+        readUntil("ignored");
+        send("two\n" + postRequest("/echo", "three"));
         assertEquals(okResponse("three"), readUntil("three"));
     }
 
@@ -251,15 +255,19 @@ final class Http1ServerConnectionTest {
      */
     @Test
     void bodyIsDrainedBeforeConnectionCloses() throws IOException {
-        send("POST /deaf HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 3\r\n\r\n");
-        readUntil("what?");
+        send(
+                "POST /ignore-body HTTP/1.1\r\n"
+                        + "Host: x\r\n"
+                        + "Connection: close\r\n"
+                        + "Content-Length: 3\r\n\r\n");
+        readUntil("ignored");
         for (String chunk : "one".split("")) send(chunk);
         assertEquals("", readAll());
     }
 
     @Test
     void handlerMaySwitchProtocols() throws IOException {
-        send("GET /call/switch HTTP/1.1\r\nHost: x\r\n\r\nhello");
+        send("GET /echo/switch HTTP/1.1\r\nHost: x\r\n\r\nhello");
         assertEquals(
                 "HTTP/1.1 101 Switching Protocols\r\nKind: call\r\n\r\nhello", readUntil("hello"));
         send("stop");
@@ -271,7 +279,7 @@ final class Http1ServerConnectionTest {
     void receivedRequestIsServedDuringGracefulClose() throws Exception {
         var input =
                 new ByteArrayInputStream(
-                        postRequest("/call", "one").getBytes(StandardCharsets.US_ASCII));
+                        postRequest("/echo", "one").getBytes(StandardCharsets.US_ASCII));
         var output = new ByteArrayOutputStream();
         var connection = new AtomicReference<Http1ServerConnection>();
         HttpHandler handler =
@@ -299,10 +307,10 @@ final class Http1ServerConnectionTest {
     /** The health checks of proxies use HTTP/1.0. */
     @Test
     void http10ClientsAreServed() throws IOException {
-        send("GET /page HTTP/1.0\r\n\r\n");
+        send("GET /route HTTP/1.0\r\n\r\n");
         assertTrue(readAll().endsWith("\r\n\r\n<>"));
         connect();
-        send("POST /call/live HTTP/1.0\r\nContent-Length: 3\r\n\r\nabc");
+        send("POST /echo/stream HTTP/1.0\r\nContent-Length: 3\r\n\r\nabc");
         assertEquals("HTTP/1.1 200 OK\r\nKind: call\r\nConnection: close\r\n\r\nabc", readAll());
     }
 
@@ -310,24 +318,24 @@ final class Http1ServerConnectionTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "400 Bad Request|nonsense",
-                "400 Bad Request|GET /page HTTP/1.1",
-                "400 Bad Request|GET /page HTTP/1.1~Host: x~Host: y",
-                "400 Bad Request|GET /page HTTP/1.1~Host: x~ folded: y",
-                "400 Bad Request|GET /page HTTP/1.1~Host: x~Space : y",
-                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: 1~Content-Length: 2",
-                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: +1",
-                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length: 1~Transfer-Encoding:"
+                "400 Bad Request|malformed",
+                "400 Bad Request|GET /route HTTP/1.1",
+                "400 Bad Request|GET /route HTTP/1.1~Host: x~Host: y",
+                "400 Bad Request|GET /route HTTP/1.1~Host: x~ folded: y",
+                "400 Bad Request|GET /route HTTP/1.1~Host: x~Space : y",
+                "400 Bad Request|POST /echo HTTP/1.1~Host: x~Content-Length: 1~Content-Length: 2",
+                "400 Bad Request|POST /echo HTTP/1.1~Host: x~Content-Length: +1",
+                "400 Bad Request|POST /echo HTTP/1.1~Host: x~Content-Length: 1~Transfer-Encoding:"
                         + " chunked",
-                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~x",
-                "400 Bad Request|POST /call HTTP/1.1~Host: x~Content-Length:",
-                "400 Bad Request|POST /call HTTP/1.0~Transfer-Encoding: chunked",
-                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~ 0",
-                "400 Bad Request|POST /call HTTP/1.1~Host: x~Transfer-Encoding: chunked~~0;a\fb",
-                "501 Not Implemented|POST /call HTTP/1.1~Host: x~Transfer-Encoding:"
+                "400 Bad Request|POST /echo HTTP/1.1~Host: x~Transfer-Encoding: chunked~~x",
+                "400 Bad Request|POST /echo HTTP/1.1~Host: x~Content-Length:",
+                "400 Bad Request|POST /echo HTTP/1.0~Transfer-Encoding: chunked",
+                "400 Bad Request|POST /echo HTTP/1.1~Host: x~Transfer-Encoding: chunked~~ 0",
+                "400 Bad Request|POST /echo HTTP/1.1~Host: x~Transfer-Encoding: chunked~~0;a\fb",
+                "501 Not Implemented|POST /echo HTTP/1.1~Host: x~Transfer-Encoding:"
                         + " chun~Transfer-Encoding: ked",
-                "501 Not Implemented|POST /call HTTP/1.1~Host: x~Transfer-Encoding: gzip, chunked",
-                "505 HTTP Version Not Supported|GET /page HTTP/1.2~Host: x",
+                "501 Not Implemented|POST /echo HTTP/1.1~Host: x~Transfer-Encoding: gzip, chunked",
+                "505 HTTP Version Not Supported|GET /route HTTP/1.2~Host: x",
             })
     void ambiguousRequestIsRejected(String status, String head) throws IOException {
         send(head.replace("~", "\r\n") + "\r\n\r\n");
@@ -341,7 +349,7 @@ final class Http1ServerConnectionTest {
 
     @Test
     void oversizedHeadReturns431() throws IOException {
-        send("GET /page HTTP/1.1\r\nX: " + "x".repeat(70_000));
+        send("GET /route HTTP/1.1\r\nX: " + "x".repeat(70_000));
         assertTrue(readUntil("\r\n").startsWith("HTTP/1.1 431 "));
     }
 }

@@ -163,7 +163,7 @@ abstract class GrpcConformanceContract {
     }
 
     private void assertConnectionSurvived() {
-        assertEquals("still here", call("still here"));
+        assertEquals("next request", call("next request"));
         assertEquals(1, proxy.acceptedConnections(), "the client must not have reconnected");
     }
 
@@ -214,7 +214,7 @@ abstract class GrpcConformanceContract {
     @Test
     void metadataRoundTrips() {
         Metadata metadata = new Metadata();
-        metadata.put(ConformanceService.ECHO_KEY, "to and fro");
+        metadata.put(ConformanceService.ECHO_KEY, "echoed value");
         metadata.put(ConformanceService.ECHO_BINARY_KEY, new byte[] {1, 2, (byte) 250, 0});
         AtomicReference<Metadata> headers = new AtomicReference<>();
         AtomicReference<Metadata> trailers = new AtomicReference<>();
@@ -230,10 +230,10 @@ abstract class GrpcConformanceContract {
                         CallOptions.DEFAULT,
                         ConformanceService.bytes("context"));
         assertEquals(
-                "to and fro",
+                "echoed value",
                 ConformanceService.text(response),
                 "the handler must see the metadata value in its Context");
-        assertEquals("to and fro", headers.get().get(ConformanceService.ECHO_KEY));
+        assertEquals("echoed value", headers.get().get(ConformanceService.ECHO_KEY));
         assertArrayEquals(
                 new byte[] {1, 2, (byte) 250, 0},
                 headers.get().get(ConformanceService.ECHO_BINARY_KEY));

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /**
  * Runs gRPC's interoperability tests (interop-test-descriptions.md), with grpc-java's test client
- * and test service, against our server.
+ * and test service, against Quorate's server.
  */
 @Timeout(120)
 final class GrpcInteropIT {
