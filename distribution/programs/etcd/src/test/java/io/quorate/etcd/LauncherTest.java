@@ -358,9 +358,9 @@ class LauncherTest {
         "--auto-compaction-retention=30m, Periodic[period=PT30M]",
         "--auto-compaction-mode=revision, Off[]",
         "--auto-compaction-mode=revision --auto-compaction-retention=1000,"
-                + " Revisions[retained=1000]",
+                + " Revisions[retainedRevisions=1000]",
         "--auto-compaction-mode=revision --auto-compaction-retention=1s,"
-                + " Revisions[retained=1000000000]",
+                + " Revisions[retainedRevisions=1000000000]",
     })
     void retentionIsParsedAsHoursDurationOrRevisions(
             String commandLine, String expectedCompaction) {
