@@ -35,7 +35,7 @@ case ${1-} in
 esac
 [ -x "$program" ] || { echo "kubernetes.sh: $program is not executable; pass the path of a kube-apiserver, or omit it to build one" >&2; exit 1; }
 
-"$here/reference-etcd.sh"
+"$here/real-etcd.sh"
 cd "$here/../../../../../.."
 exec mvn -ntp verify -pl distribution/testing/e2e -am -Dtest=KubeApiServerIT -Dsurefire.failIfNoSpecifiedTests=false \
     "-Dkube.apiserver=$program" "$@"

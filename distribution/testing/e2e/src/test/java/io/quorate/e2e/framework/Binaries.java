@@ -141,7 +141,7 @@ public final class Binaries {
     private static Path findReferenceProgram(
             String description, String property, String environmentVariable, Path defaultPath) {
         return findReferenceProgram(
-                description, property, environmentVariable, defaultPath, "reference-etcd.sh");
+                description, property, environmentVariable, defaultPath, "real-etcd.sh");
     }
 
     private static Path findReferenceProgram(

@@ -2,7 +2,7 @@
 # Finds or builds the etcd binaries for the compatibility tests, and prints their paths as the environment variables
 # that the tests read, one NAME=FILE per line:
 #
-#   eval "$(distribution/testing/e2e/src/test/sh/reference-etcd.sh)"; export ETCD37 ETCDCTL37 ...
+#   eval "$(distribution/testing/e2e/src/test/sh/real-etcd.sh)"; export ETCD37 ETCDCTL37 ...
 #
 # 3.4 comes from Debian's packages, which are installed when run as root. 3.7 is built with Go into ~/.cache/quorate. A
 # binary that is unavailable is reported on standard error and omitted.
