@@ -16,7 +16,7 @@ cache=$HOME/.cache/quorate/etcd-$version
 install_34() {
     if [ -x /usr/bin/etcd ] && [ -x /usr/bin/etcdctl ]; then return; fi
     if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
-        echo "reference-etcd: etcd 3.4 not found; install the packages etcd-server and etcd-client" >&2
+        echo "real-etcd: etcd 3.4 not found; install the packages etcd-server and etcd-client" >&2
         return
     fi
     apt-get update -q >&2
@@ -26,7 +26,7 @@ install_34() {
 build_37() {
     if [ -x "$cache/etcd" ] && [ -x "$cache/etcdctl" ] && [ -x "$cache/etcdutl" ]; then return; fi
     if ! command -v go >/dev/null; then
-        echo "reference-etcd: Go is required to build etcd $version; install it, or set ETCD37 and ETCDCTL37" >&2
+        echo "real-etcd: Go is required to build etcd $version; install it, or set ETCD37 and ETCDCTL37" >&2
         return
     fi
     # `go install PACKAGE@VERSION` rejects modules with replace directives, so build from a temporary module that
@@ -36,7 +36,7 @@ build_37() {
     mkdir -p "$cache"
     (
         cd "$module"
-        go mod init reference-etcd
+        go mod init real-etcd
         go get "go.etcd.io/etcd/server/v3@v$version" "go.etcd.io/etcd/etcdctl/v3@v$version" \
             "go.etcd.io/etcd/etcdutl/v3@v$version"
         go build -o "$cache/etcdctl" go.etcd.io/etcd/etcdctl/v3
@@ -55,7 +55,7 @@ if [ $# -gt 0 ]; then
     if [ ! -x "$cache/etcd" ]; then
         module=$(mktemp -d)
         trap 'rm -rf "$module"' EXIT
-        go -C "$module" mod init reference-etcd >&2
+        go -C "$module" mod init real-etcd >&2
         go -C "$module" get "go.etcd.io/etcd/server/v3@v$version" >&2
         go -C "$module" build -o "$cache/etcd" go.etcd.io/etcd/server/v3 >&2
     fi
