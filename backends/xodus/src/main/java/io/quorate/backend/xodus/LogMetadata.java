@@ -17,14 +17,14 @@ record LogMetadata(
         long baseIndex,
         long baseTerm,
         long lastIndex,
-        TermRuns terms,
+        TermIndex terms,
         HardState hardState,
         @Nullable LogIdentity identity) {
     static final LogMetadata EMPTY =
-            new LogMetadata(0, 0, 0, TermRuns.EMPTY, HardState.EMPTY, null);
+            new LogMetadata(0, 0, 0, TermIndex.EMPTY, HardState.EMPTY, null);
 
     LogMetadata afterAppend(List<LogEntry> entries, @Nullable HardState newHardState) {
-        TermRuns newTerms = terms;
+        TermIndex newTerms = terms;
         for (LogEntry entry : entries) {
             newTerms = newTerms.withTermFrom(entry.index(), entry.term());
         }
@@ -47,7 +47,7 @@ record LogMetadata(
     LogMetadata afterReset(long index, long term) {
         long commit = Math.max(hardState.commit(), index);
         HardState newHardState = new HardState(hardState.term(), hardState.vote(), commit);
-        return new LogMetadata(index, term, index, TermRuns.EMPTY, newHardState, identity);
+        return new LogMetadata(index, term, index, TermIndex.EMPTY, newHardState, identity);
     }
 
     LogMetadata withIdentity(LogIdentity newIdentity) {

@@ -105,7 +105,7 @@ final class LogRecords {
                         base == null ? 0 : base.getLong(),
                         base == null ? 0 : base.getLong(),
                         base == null ? 0 : base.getLong(0),
-                        TermRuns.EMPTY,
+                        TermIndex.EMPTY,
                         state == null
                                 ? HardState.EMPTY
                                 : new HardState(state.getLong(), state.getLong(), state.getLong()),
@@ -117,7 +117,7 @@ final class LogRecords {
 
     private static LogMetadata scanTerms(
             XodusDatabase database, Transaction transaction, LogMetadata metadata) {
-        TermRuns terms = TermRuns.EMPTY;
+        TermIndex terms = TermIndex.EMPTY;
         long lastIndex = metadata.baseIndex();
         try (Cursor cursor = database.dataStore().openCursor(transaction)) {
             while (cursor.getNext()) {

@@ -40,7 +40,7 @@ public interface Cursor extends AutoCloseable {
      * @param suffix receives the last bytes of the value
      * @return the length of the whole value in bytes
      */
-    default int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
+    default int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
         byte[] value = value();
         int suffixLength = Math.min(suffix.length, value.length);
         System.arraycopy(value, 0, prefix, 0, Math.min(prefix.length, value.length));

@@ -60,7 +60,9 @@ final class BatchApplier {
         MemTableValue memtableValue = memtable.get(keyspace, key);
         if (memtableValue == MemTableValue.TOMBSTONE) return;
         int olderLayerLength =
-                memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
+                memtable.hasKeyspaceTombstone(keyspace)
+                        ? -1
+                        : valueLengthInOlderLayers(keyspace, key);
         int oldLength = memtableValue == null ? olderLayerLength : memtableValue.length();
         if (oldLength < 0) return;
         liveBytes[keyspace.id()] -= entryBytes(key, oldLength);
@@ -76,14 +78,16 @@ final class BatchApplier {
     private int valueLength(Keyspace keyspace, byte[] key) {
         MemTableValue memtableValue = memtable.get(keyspace, key);
         if (memtableValue != null) return lengthOrAbsent(memtableValue);
-        return memtable.isCleared(keyspace) ? -1 : valueLengthInOlderLayers(keyspace, key);
+        return memtable.hasKeyspaceTombstone(keyspace)
+                ? -1
+                : valueLengthInOlderLayers(keyspace, key);
     }
 
     private int valueLengthInOlderLayers(Keyspace keyspace, byte[] key) {
         for (Version.FrozenMemTable frozenMemtable : baseVersion.frozen()) {
             MemTableValue memtableValue = frozenMemtable.memtable().tree(keyspace.id()).get(key);
             if (memtableValue != null) return lengthOrAbsent(memtableValue);
-            if (frozenMemtable.memtable().isCleared(keyspace.id())) return -1;
+            if (frozenMemtable.memtable().hasKeyspaceTombstone(keyspace.id())) return -1;
         }
         SsTable.Entry entry = baseVersion.findInTables(keyspace.id(), key);
         return entry == null ? -1 : entry.valueLength();

@@ -198,10 +198,10 @@ final class DataBlock {
     }
 
     /**
-     * Implements {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix} from the inline bytes,
-     * and returns -1 if they do not suffice. Must not be called for a tombstone.
+     * Implements {@link io.quorate.spi.storage.Cursor#readValuePrefixAndSuffix} from the inline
+     * bytes, and returns -1 if they do not suffice. Must not be called for a tombstone.
      */
-    int readPrefixAndSuffix(int entryIndex, byte[] prefix, byte[] suffix) {
+    int readValuePrefixAndSuffix(int entryIndex, byte[] prefix, byte[] suffix) {
         int position = entryOffset(entryIndex);
         int length = valueLength(entryIndex);
         boolean large = getInt32(bytes, position + 4) < 0;

@@ -38,10 +38,10 @@ interface EntryIterator {
     byte[] value();
 
     /**
-     * Implements {@link io.quorate.spi.storage.Cursor#readPrefixAndSuffix}, or returns -1 if the
-     * caller must read the whole value instead.
+     * Implements {@link io.quorate.spi.storage.Cursor#readValuePrefixAndSuffix}, or returns -1 if
+     * the caller must read the whole value instead.
      */
-    default int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
+    default int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
         return -1;
     }
 
@@ -137,8 +137,8 @@ interface EntryIterator {
         }
 
         @Override
-        public int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
-            return children[currentChild].readPrefixAndSuffix(prefix, suffix);
+        public int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
+            return children[currentChild].readValuePrefixAndSuffix(prefix, suffix);
         }
 
         @Override

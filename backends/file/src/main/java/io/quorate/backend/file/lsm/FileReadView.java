@@ -128,11 +128,11 @@ final class FileReadView implements ReadView {
         }
 
         @Override
-        public int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
+        public int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
             acquireVersion();
             try {
-                int length = iterator.readPrefixAndSuffix(prefix, suffix);
-                return length < 0 ? Cursor.super.readPrefixAndSuffix(prefix, suffix) : length;
+                int length = iterator.readValuePrefixAndSuffix(prefix, suffix);
+                return length < 0 ? Cursor.super.readValuePrefixAndSuffix(prefix, suffix) : length;
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw store.markFailed(e);
             } finally {

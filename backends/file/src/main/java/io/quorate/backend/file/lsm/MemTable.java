@@ -59,7 +59,7 @@ final class MemTable {
         return Math.max(trees.length, clearedKeyspaces.length());
     }
 
-    boolean isCleared(int keyspace) {
+    boolean hasKeyspaceTombstone(int keyspace) {
         return clearedKeyspaces.get(keyspace);
     }
 
@@ -103,7 +103,7 @@ final class MemTable {
             return editor(keyspace).get(key);
         }
 
-        boolean isCleared(Keyspace keyspace) {
+        boolean hasKeyspaceTombstone(Keyspace keyspace) {
             return clearedKeyspaces.get(keyspace.id());
         }
 

@@ -110,7 +110,8 @@ final class SsTable {
         return tombstoneCount;
     }
 
-    boolean isCleared(int keyspace) {
+    /** Returns whether this table deletes the whole keyspace in all older tables. */
+    boolean hasKeyspaceTombstone(int keyspace) {
         return keyspaceIndexes[keyspace] != null && keyspaceIndexes[keyspace].cleared;
     }
 
@@ -436,8 +437,8 @@ final class SsTable {
 
         @Override
         @SuppressWarnings("NullAway") // non-null while the iterator is positioned
-        public int readPrefixAndSuffix(byte[] prefix, byte[] suffix) {
-            return block.readPrefixAndSuffix(entryIndex, prefix, suffix);
+        public int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
+            return block.readValuePrefixAndSuffix(entryIndex, prefix, suffix);
         }
 
         @Override

@@ -26,7 +26,7 @@ final class SsTableCompaction {
     interface Layer {
         EntryIterator iterator(int keyspace);
 
-        boolean isCleared(int keyspace);
+        boolean hasKeyspaceTombstone(int keyspace);
 
         static Layer of(SsTable table) {
             return new Layer() {
@@ -36,8 +36,8 @@ final class SsTableCompaction {
                 }
 
                 @Override
-                public boolean isCleared(int keyspace) {
-                    return table.isCleared(keyspace);
+                public boolean hasKeyspaceTombstone(int keyspace) {
+                    return table.hasKeyspaceTombstone(keyspace);
                 }
             };
         }
@@ -52,8 +52,8 @@ final class SsTableCompaction {
                 }
 
                 @Override
-                public boolean isCleared(int keyspace) {
-                    return memtable.isCleared(keyspace);
+                public boolean hasKeyspaceTombstone(int keyspace) {
+                    return memtable.hasKeyspaceTombstone(keyspace);
                 }
             };
         }
@@ -114,7 +114,7 @@ final class SsTableCompaction {
     static boolean hasTombstones(SsTable oldest) {
         if (oldest.tombstoneCount() > 0) return true;
         for (int keyspace = 0; keyspace < Manifest.KEYSPACE_COUNT; keyspace++) {
-            if (oldest.isCleared(keyspace)) return true;
+            if (oldest.hasKeyspaceTombstone(keyspace)) return true;
         }
         return false;
     }
@@ -140,7 +140,7 @@ final class SsTableCompaction {
             for (int i = 0; !cleared && i < layersNewestFirst.size(); i++) {
                 EntryIterator iterator = layersNewestFirst.get(i).iterator(keyspace);
                 if (iterator != EntryIterator.EMPTY) iterators.add(iterator);
-                cleared = layersNewestFirst.get(i).isCleared(keyspace);
+                cleared = layersNewestFirst.get(i).hasKeyspaceTombstone(keyspace);
             }
             boolean dropTombstones = bottommost || cleared;
             if (cleared && !bottommost) writer.markCleared(keyspace);

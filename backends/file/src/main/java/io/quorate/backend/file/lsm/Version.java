@@ -111,7 +111,7 @@ record Version(
         for (SsTable table : resources.tables()) {
             SsTable.Entry entry = table.find(keyspace, key);
             if (entry != null) return entry;
-            if (table.isCleared(keyspace)) return null;
+            if (table.hasKeyspaceTombstone(keyspace)) return null;
         }
         return null;
     }
@@ -120,11 +120,11 @@ record Version(
     byte @Nullable [] get(int keyspace, byte[] key) {
         MemTableValue memtableValue = memtable.tree(keyspace).get(key);
         if (memtableValue != null) return nullIfTombstone(memtableValue.bytes());
-        if (memtable.isCleared(keyspace)) return null;
+        if (memtable.hasKeyspaceTombstone(keyspace)) return null;
         for (FrozenMemTable frozenMemtable : frozen) {
             memtableValue = frozenMemtable.memtable.tree(keyspace).get(key);
             if (memtableValue != null) return nullIfTombstone(memtableValue.bytes());
-            if (frozenMemtable.memtable.isCleared(keyspace)) return null;
+            if (frozenMemtable.memtable.hasKeyspaceTombstone(keyspace)) return null;
         }
         SsTable.Entry entry = findInTables(keyspace, key);
         return entry == null ? null : nullIfTombstone(entry.value());
@@ -160,7 +160,7 @@ record Version(
             EntryIterator iterator =
                     table.iterator(keyspace, from, toExclusive, descending, fillCache);
             if (iterator != EntryIterator.EMPTY) iterators.add(iterator);
-            includeOlder = !table.isCleared(keyspace);
+            includeOlder = !table.hasKeyspaceTombstone(keyspace);
         }
         return iterators.isEmpty()
                 ? EntryIterator.EMPTY
@@ -183,7 +183,7 @@ record Version(
                     EntryIterator.of(
                             memtable.tree(keyspace).iterator(from, toExclusive, descending)));
         }
-        return !memtable.isCleared(keyspace);
+        return !memtable.hasKeyspaceTombstone(keyspace);
     }
 
     long memtableFileBytes() {

@@ -81,7 +81,8 @@ class LargeValueTest {
                 int count = 0;
                 while (cursor.next()) {
                     assertEquals(
-                            VALUE_BYTES, cursor.readPrefixAndSuffix(new byte[128], new byte[16]));
+                            VALUE_BYTES,
+                            cursor.readValuePrefixAndSuffix(new byte[128], new byte[16]));
                     count++;
                 }
                 assertEquals(RECORD_COUNT, count);

@@ -64,7 +64,9 @@ class StateFilesFuzzTest {
             if (entry != null) entry.value();
             EntryIterator iterator = table.iterator(keyspace, null, null, keyspace == 2, true);
             while (iterator.next()) {
-                if (!iterator.isTombstone()) iterator.readPrefixAndSuffix(new byte[8], new byte[8]);
+                if (!iterator.isTombstone()) {
+                    iterator.readValuePrefixAndSuffix(new byte[8], new byte[8]);
+                }
                 iterator.value();
             }
         }

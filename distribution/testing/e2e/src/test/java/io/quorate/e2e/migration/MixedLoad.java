@@ -130,8 +130,8 @@ final class MixedLoad implements AutoCloseable {
                         .filter(operation -> !operation.isReadOnly())
                         .findFirst()
                         .orElseThrow();
-        // Transactions run as root and read the current revision, because etcd before 3.7 requires
-        // their reads to succeed.
+        // Runs transactions as root and clears the revision of their Range operations, because
+        // etcd before 3.7 requires every Range in a transaction to succeed.
         Message response =
                 switch (next) {
                     case ApiOperation.Put(var put) -> client.kv().put(put);

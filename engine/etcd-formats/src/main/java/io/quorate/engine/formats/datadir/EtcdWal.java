@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.api.proto.datadir.Entry;
 import io.quorate.api.proto.datadir.HardState;
 import io.quorate.api.proto.datadir.Record;
-import io.quorate.api.proto.datadir.SnapshotMark;
+import io.quorate.api.proto.datadir.WalSnapshot;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -94,7 +94,7 @@ final class EtcdWal {
         try (EtcdWalReader reader = new EtcdWalReader(files)) {
             for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
                 if (next.get().getKind() == Record.Kind.SNAPSHOT) {
-                    SnapshotMark snapshot = SnapshotMark.parseFrom(next.get().getData());
+                    WalSnapshot snapshot = WalSnapshot.parseFrom(next.get().getData());
                     positions.add(new WalPosition(snapshot.getIndex(), snapshot.getTerm()));
                 }
             }

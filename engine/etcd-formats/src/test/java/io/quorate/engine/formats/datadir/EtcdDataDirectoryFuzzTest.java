@@ -14,8 +14,8 @@ import io.quorate.api.proto.datadir.Entry;
 import io.quorate.api.proto.datadir.HardState;
 import io.quorate.api.proto.datadir.Record;
 import io.quorate.api.proto.datadir.Snapshot;
-import io.quorate.api.proto.datadir.SnapshotMark;
 import io.quorate.api.proto.datadir.V2Request;
+import io.quorate.api.proto.datadir.WalSnapshot;
 import io.quorate.fuzz.FuzzInputs;
 import io.quorate.fuzz.FuzzTarget;
 import io.quorate.spi.storage.StorageException;
@@ -127,7 +127,7 @@ class EtcdDataDirectoryFuzzTest {
                                 snapshot.build().toByteArray(),
                                 recordPart(
                                         Record.Kind.SNAPSHOT,
-                                        SnapshotMark.newBuilder().setIndex(4).setTerm(1)),
+                                        WalSnapshot.newBuilder().setIndex(4).setTerm(1)),
                                 recordPart(Record.Kind.ENTRY, putEntry),
                                 recordPart(
                                         Record.Kind.ENTRY,

@@ -10,8 +10,8 @@ import io.quorate.api.proto.datadir.Metadata;
 import io.quorate.api.proto.datadir.Record;
 import io.quorate.api.proto.datadir.Snapshot;
 import io.quorate.api.proto.datadir.SnapshotFile;
-import io.quorate.api.proto.datadir.SnapshotMark;
 import io.quorate.api.proto.datadir.V2Request;
+import io.quorate.api.proto.datadir.WalSnapshot;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -91,7 +91,7 @@ final class EtcdDirectoryBuilder {
     EtcdDirectoryBuilder appendSnapshotRecord(long index, long term) {
         return appendRecord(
                 Record.Kind.SNAPSHOT,
-                SnapshotMark.newBuilder().setIndex(index).setTerm(term).build());
+                WalSnapshot.newBuilder().setIndex(index).setTerm(term).build());
     }
 
     /** Writes a snapshot with one key, and records it in the WAL. */

@@ -91,7 +91,7 @@ public final class Lessor implements EventLoop {
     // Confined to the lessor thread.
     private final Deque<Event> events = new ArrayDeque<>();
     private final Deque<LeaseTimer> pendingRevocations = new ArrayDeque<>();
-    private @Nullable LeaseExpiryQueue revokingQueue;
+    private @Nullable LeaseExpiryQueue pendingRevocationsSource;
     private int revokesInFlight;
     private long lastScanNanos;
 
@@ -438,8 +438,8 @@ public final class Lessor implements EventLoop {
     }
 
     private void revokeExpiredLeases(LeaseExpiryQueue queue, long now) {
-        if (queue != revokingQueue) {
-            revokingQueue = queue;
+        if (queue != pendingRevocationsSource) {
+            pendingRevocationsSource = queue;
             pendingRevocations.clear();
         }
         pendingRevocations.addAll(
@@ -454,7 +454,7 @@ public final class Lessor implements EventLoop {
     private void proposeRevokes() {
         while (revokesInFlight < MAX_REVOKES_IN_FLIGHT && !pendingRevocations.isEmpty()) {
             LeaseTimer timer = pendingRevocations.remove();
-            LeaseExpiryQueue queue = requireNonNull(revokingQueue);
+            LeaseExpiryQueue queue = requireNonNull(pendingRevocationsSource);
             revokesInFlight++;
             host.propose(new Command.LeaseRevoke(timer.id()), queue.term())
                     .whenComplete((done, thrown) ->

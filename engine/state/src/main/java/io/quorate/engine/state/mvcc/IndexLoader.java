@@ -78,7 +78,7 @@ public final class IndexLoader {
 
     private IndexEntry readEntry(Cursor cursor) {
         byte[] revisionKey = cursor.key();
-        int length = cursor.readPrefixAndSuffix(prefix, suffix);
+        int length = cursor.readValuePrefixAndSuffix(prefix, suffix);
         if (!codec.readPrefixAndSuffix(prefix, suffix, length)) codec.read(cursor.value());
         long mainRevision = RevisionKey.mainRevision(revisionKey);
         int subRevision = (int) RevisionKey.subRevision(revisionKey);

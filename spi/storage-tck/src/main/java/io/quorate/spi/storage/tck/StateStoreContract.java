@@ -282,7 +282,7 @@ public abstract class StateStoreContract {
             byte[] value, Cursor cursor, int prefixSize, int suffixSize) {
         byte[] prefix = new byte[prefixSize];
         byte[] suffix = new byte[suffixSize];
-        assertEquals(value.length, cursor.readPrefixAndSuffix(prefix, suffix));
+        assertEquals(value.length, cursor.readValuePrefixAndSuffix(prefix, suffix));
         int prefixLength = Math.min(prefixSize, value.length);
         int suffixLength = Math.min(suffixSize, value.length);
         assertTrue(Arrays.equals(prefix, 0, prefixLength, value, 0, prefixLength), "prefix");

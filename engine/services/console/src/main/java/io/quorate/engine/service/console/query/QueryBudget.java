@@ -17,7 +17,7 @@ public final class QueryBudget implements AutoCloseable {
 
     private final QueryThrottle throttle;
     private final BooleanSupplier cancelled;
-    private boolean enteredThrottle;
+    private boolean holdsThrottle;
     private boolean timeExhausted;
     private long startNanos;
     private int slices;
@@ -39,9 +39,9 @@ public final class QueryBudget implements AutoCloseable {
      * necessary. The first step is always allowed.
      */
     public boolean tryStep() {
-        if (!enteredThrottle) {
-            throttle.enter();
-            enteredThrottle = true;
+        if (!holdsThrottle) {
+            throttle.acquire();
+            holdsThrottle = true;
             startNanos = throttle.now();
             return true;
         }
@@ -80,7 +80,7 @@ public final class QueryBudget implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (enteredThrottle) throttle.leave();
-        enteredThrottle = false;
+        if (holdsThrottle) throttle.release();
+        holdsThrottle = false;
     }
 }

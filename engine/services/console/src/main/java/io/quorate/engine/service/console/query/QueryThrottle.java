@@ -44,7 +44,7 @@ public final class QueryThrottle {
      *
      * @throws ConsoleException if too many queries are already waiting
      */
-    void enter() {
+    void acquire() {
         if (!queryPermits.tryAcquire()) {
             throw new ConsoleException(429, "the console is busy; try again shortly");
         }
@@ -62,7 +62,7 @@ public final class QueryThrottle {
         beginSlice();
     }
 
-    void leave() {
+    void release() {
         endSlice();
         queryPermits.release();
     }
