@@ -1,6 +1,6 @@
 package io.quorate.cli;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +22,7 @@ public final class CompletionScript {
             if (script == null) {
                 throw new IllegalArgumentException("no completion script for shell " + shell);
             }
-            return ByteStrings.of(script.readAllBytes()).replace("@TOOL@", tool);
+            return Latin1Strings.of(script.readAllBytes()).replace("@TOOL@", tool);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read the completion script from the jar", e);
         }

@@ -1,7 +1,7 @@
 package io.quorate.cli;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagSet;
 import io.quorate.cli.flag.FlagValues;
@@ -207,7 +207,7 @@ public final class Program {
 
     private void printHelp(CommandPath path) {
         terminal.print(
-                ByteStrings.encodeUtf8(
+                Latin1Strings.encodeUtf8(
                         dialect.helpIncludesDescription()
                                 ? helpFormatter.help(path)
                                 : helpFormatter.usage(path)));
@@ -241,7 +241,7 @@ public final class Program {
      */
     public static List<String> rawArguments(String[] decodedArgs) {
         try {
-            String cmdline = ByteStrings.of(Files.readAllBytes(Path.of("/proc/self/cmdline")));
+            String cmdline = Latin1Strings.of(Files.readAllBytes(Path.of("/proc/self/cmdline")));
             List<String> entries = Arrays.asList(cmdline.split("\0", -1));
             // Each argument ends with a NUL byte, so the last element is empty.
             int end = entries.size() - 1;
@@ -253,6 +253,6 @@ public final class Program {
     }
 
     private static List<String> toByteStrings(String[] args) {
-        return Arrays.stream(args).map(ByteStrings::encodeUtf8).toList();
+        return Arrays.stream(args).map(Latin1Strings::encodeUtf8).toList();
     }
 }

@@ -2,7 +2,7 @@ package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +33,7 @@ final class CompletionScriptIT {
                 """);
         Files.setPosixFilePermissions(toolExecutable, PosixFilePermissions.fromString("rwx------"));
         Path script = directory.resolve("script");
-        Files.writeString(script, ByteStrings.decodeUtf8(CompletionScript.of("bash", "tool")));
+        Files.writeString(script, Latin1Strings.decodeUtf8(CompletionScript.of("bash", "tool")));
         String bashCommands =
                 """
                 source '%s'

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.FlagValues;
@@ -82,11 +82,11 @@ final class ProgramTest {
     }
 
     private String out() {
-        return ByteStrings.of(out.toByteArray());
+        return Latin1Strings.of(out.toByteArray());
     }
 
     private String err() {
-        return ByteStrings.of(err.toByteArray());
+        return Latin1Strings.of(err.toByteArray());
     }
 
     @Test
@@ -167,9 +167,10 @@ final class ProgramTest {
     @Test
     @Tag("CT-18")
     void enDashDoesNotStartFlag() {
-        assertEquals(1, run(ByteStrings.encodeUtf8("–endpoints"), "put", "k"));
+        assertEquals(1, run(Latin1Strings.encodeUtf8("–endpoints"), "put", "k"));
         assertTrue(
-                err().startsWith(ByteStrings.encodeUtf8("Error: unknown command \"–endpoints\"")));
+                err().startsWith(
+                                Latin1Strings.encodeUtf8("Error: unknown command \"–endpoints\"")));
     }
 
     @Test

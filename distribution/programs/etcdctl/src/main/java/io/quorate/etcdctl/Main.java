@@ -1,6 +1,6 @@
 package io.quorate.etcdctl;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
 import io.quorate.cli.terminal.Terminal;
@@ -44,7 +44,7 @@ public final class Main {
     static Map<String, String> environment() {
         Map<String, String> environment = new HashMap<>();
         for (Map.Entry<String, String> variable : System.getenv().entrySet()) {
-            environment.put(variable.getKey(), ByteStrings.encodeUtf8(variable.getValue()));
+            environment.put(variable.getKey(), Latin1Strings.encodeUtf8(variable.getValue()));
         }
         return environment;
     }

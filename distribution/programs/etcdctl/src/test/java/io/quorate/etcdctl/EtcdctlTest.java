@@ -3,7 +3,7 @@ package io.quorate.etcdctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.util.LineSplitter;
 
@@ -29,7 +29,8 @@ final class EtcdctlTest {
     private int run(Map<String, String> environment, String stdin, List<String> args) {
         out.reset();
         err.reset();
-        var terminal = new Terminal(new ByteArrayInputStream(ByteStrings.toArray(stdin)), out, err);
+        var terminal =
+                new Terminal(new ByteArrayInputStream(Latin1Strings.toArray(stdin)), out, err);
         return Etcdctl.program(terminal, environment).run(args);
     }
 
@@ -39,7 +40,7 @@ final class EtcdctlTest {
     }
 
     private String err() {
-        return ByteStrings.of(err.toByteArray());
+        return Latin1Strings.of(err.toByteArray());
     }
 
     @ParameterizedTest
@@ -131,7 +132,7 @@ final class EtcdctlTest {
     void invalidArgumentsFailWithEtcdctlMessageAndExitCode(String line, int code, String message) {
         assertEquals(code, run(line), this::err);
         assertEquals("Error: " + message + "\n", err());
-        assertEquals("", ByteStrings.of(out.toByteArray()));
+        assertEquals("", Latin1Strings.of(out.toByteArray()));
     }
 
     @Test
@@ -169,7 +170,7 @@ final class EtcdctlTest {
         assertEquals(3, run(Map.of(), lines, List.of("txn", "-i")));
         assertEquals(
                 "compares:\nsuccess requests (get, put, del):\n",
-                ByteStrings.of(out.toByteArray()));
+                Latin1Strings.of(out.toByteArray()));
         assertEquals(3, run(Map.of(), "\nget a --foo\n\n\n", List.of("txn")));
         assertTrue(err().startsWith("Usage:\n   get [options] <key> [range_end] [flags]\n"), err());
         assertTrue(err().endsWith("\n\nError: invalid txn request: get a --foo\n"), err());
@@ -202,7 +203,7 @@ final class EtcdctlTest {
     void versionPrintsEmulatedEtcdVersion() {
         assertEquals(0, run("version"));
         assertEquals(
-                "etcdctl version: 3.7.3\nAPI version: 3.7\n", ByteStrings.of(out.toByteArray()));
+                "etcdctl version: 3.7.3\nAPI version: 3.7\n", Latin1Strings.of(out.toByteArray()));
     }
 
     @Test
@@ -210,7 +211,7 @@ final class EtcdctlTest {
     @Tag("CT-16")
     void optionsListsGlobalFlags() {
         assertEquals(0, run("options"));
-        String text = ByteStrings.of(out.toByteArray());
+        String text = Latin1Strings.of(out.toByteArray());
         assertTrue(
                 text.startsWith(
                         "The following options can be passed to any command:\n\n"

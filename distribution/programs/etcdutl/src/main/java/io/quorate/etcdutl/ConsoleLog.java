@@ -1,7 +1,7 @@
 package io.quorate.etcdutl;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.terminal.Terminal;
 
 import java.time.Clock;
@@ -45,6 +45,6 @@ record ConsoleLog(Terminal terminal, Clock clock, String caller)
     private static String formatValue(Object value) {
         return value instanceof Number
                 ? value.toString()
-                : GoFormat.quote(ByteStrings.encodeUtf8(value.toString()));
+                : GoFormat.quote(Latin1Strings.encodeUtf8(value.toString()));
     }
 }

@@ -1,6 +1,6 @@
 package io.quorate.etcdutl;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.ValidatingAction;
@@ -150,7 +150,8 @@ final class MigrateCommand {
     }
 
     private static void checkStorageVersion(Invocation invocation, Installation installation) {
-        String targetVersion = ByteStrings.decodeUtf8(invocation.flags().getString(TARGET_VERSION));
+        String targetVersion =
+                Latin1Strings.decodeUtf8(invocation.flags().getString(TARGET_VERSION));
         validateTargetVersion(targetVersion);
         String dataDir = invocation.flags().getString(DATA_DIR);
         OfflineErrors.runAndTranslate(() -> {

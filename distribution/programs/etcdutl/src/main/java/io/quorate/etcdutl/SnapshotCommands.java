@@ -1,6 +1,6 @@
 package io.quorate.etcdutl;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -136,7 +136,7 @@ final class SnapshotCommands {
     }
 
     private static String stringFlag(FlagValues flags, String name) {
-        return ByteStrings.decodeUtf8(flags.getString(name));
+        return Latin1Strings.decodeUtf8(flags.getString(name));
     }
 
     /** Returns the path in a flag, or empty if the flag is empty. */
@@ -147,6 +147,6 @@ final class SnapshotCommands {
     }
 
     static Path toPath(String bytes) {
-        return Path.of(ByteStrings.decodeUtf8(bytes));
+        return Path.of(Latin1Strings.decodeUtf8(bytes));
     }
 }

@@ -1,6 +1,6 @@
 package io.quorate.etcdutl;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.FlagValues;
@@ -58,8 +58,8 @@ final class StorageFlags {
 
     static ServerConfig.Storage storageConfig(FlagValues flags, Installation installation) {
         return storageConfig(
-                ByteStrings.decodeUtf8(flags.getString(LOG_PLUGIN_FLAG)),
-                ByteStrings.decodeUtf8(flags.getString(STATE_PLUGIN_FLAG)),
+                Latin1Strings.decodeUtf8(flags.getString(LOG_PLUGIN_FLAG)),
+                Latin1Strings.decodeUtf8(flags.getString(STATE_PLUGIN_FLAG)),
                 flags,
                 installation);
     }
@@ -100,12 +100,13 @@ final class StorageFlags {
 
     private static Optional<Path> pluginsDirectory(FlagValues flags, Installation installation) {
         return flags.isSet(PLUGINS_DIR.name())
-                ? Optional.of(Path.of(ByteStrings.decodeUtf8(flags.getString(PLUGINS_DIR.name()))))
+                ? Optional.of(
+                        Path.of(Latin1Strings.decodeUtf8(flags.getString(PLUGINS_DIR.name()))))
                 : installation.pluginsDirectory();
     }
 
     private static List<String> settingsFromFlags(FlagValues flags) {
-        return flags.getList(SETTING.name()).stream().map(ByteStrings::decodeUtf8).toList();
+        return flags.getList(SETTING.name()).stream().map(Latin1Strings::decodeUtf8).toList();
     }
 
     /**

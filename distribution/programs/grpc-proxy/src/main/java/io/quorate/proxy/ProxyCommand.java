@@ -1,6 +1,6 @@
 package io.quorate.proxy;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.cli.CliDialect;
 import io.quorate.cli.Command;
@@ -47,7 +47,7 @@ public final class ProxyCommand {
                         new CliDialect(true, true, true),
                         terminal,
                         Map.of());
-        return program.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
+        return program.run(arguments.stream().map(Latin1Strings::encodeUtf8).toList());
     }
 
     private void start(Invocation invocation) {
@@ -57,7 +57,7 @@ public final class ProxyCommand {
             onReady.run();
             proxy.terminated().join();
         } catch (ConfigException e) {
-            terminal.printlnErr(ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
+            terminal.printlnErr(Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
             throw ExitException.silently(ExitException.ERROR);
         }
     }

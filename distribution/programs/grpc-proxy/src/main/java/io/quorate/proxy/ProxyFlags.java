@@ -2,8 +2,8 @@ package io.quorate.proxy;
 
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.dns.DnsException;
@@ -367,7 +367,7 @@ final class ProxyFlags {
             }
         }
         return values.getList("endpoints").stream()
-                .map(ByteStrings::decodeUtf8)
+                .map(Latin1Strings::decodeUtf8)
                 .map(String::strip)
                 .toList();
     }
@@ -449,7 +449,7 @@ final class ProxyFlags {
     }
 
     private String text(String name) {
-        return ByteStrings.decodeUtf8(values.getString(name));
+        return Latin1Strings.decodeUtf8(values.getString(name));
     }
 
     private Optional<Path> optionalPath(String name) {

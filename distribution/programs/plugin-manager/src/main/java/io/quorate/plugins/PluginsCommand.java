@@ -1,6 +1,6 @@
 package io.quorate.plugins;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Redaction;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.ClientSslContexts;
@@ -114,7 +114,7 @@ public final class PluginsCommand {
                         new CliDialect(true, false, true),
                         terminal,
                         Map.of());
-        return program.run(arguments.stream().map(ByteStrings::encodeUtf8).toList());
+        return program.run(arguments.stream().map(Latin1Strings::encodeUtf8).toList());
     }
 
     /** An action whose failure message is shown to the user. */
@@ -129,7 +129,7 @@ public final class PluginsCommand {
             } catch (ConfigException | IOException e) {
                 throw new ExitException(
                         ExitException.ERROR,
-                        ByteStrings.encodeUtf8(
+                        Latin1Strings.encodeUtf8(
                                 Redaction.maskUrlCredentials(String.valueOf(e.getMessage()))));
             }
         };
@@ -154,7 +154,9 @@ public final class PluginsCommand {
 
     private Path directory(Invocation invocation) {
         String explicitDirectory = invocation.flags().getString("plugins-dir");
-        if (!explicitDirectory.isEmpty()) return Path.of(ByteStrings.decodeUtf8(explicitDirectory));
+        if (!explicitDirectory.isEmpty()) {
+            return Path.of(Latin1Strings.decodeUtf8(explicitDirectory));
+        }
         return home.orElseThrow(() -> new ConfigException("--plugins-dir is required"))
                 .resolve("plugins");
     }
@@ -163,7 +165,7 @@ public final class PluginsCommand {
         if (!invocation.arguments().isEmpty()) {
             throw new ConfigException(
                     "unknown plugins command \""
-                            + ByteStrings.decodeUtf8(invocation.arguments().getFirst())
+                            + Latin1Strings.decodeUtf8(invocation.arguments().getFirst())
                             + "\"; use install, remove or verify");
         }
         List<PluginInfo> plugins = PluginRegistry.load(directoryToList(invocation)).list();
@@ -173,7 +175,7 @@ public final class PluginsCommand {
                     case "json" -> PluginListFormat.formatJson(plugins);
                     default -> throw new ConfigException("--write-out must be simple or json");
                 };
-        terminal.print(ByteStrings.encodeUtf8(text));
+        terminal.print(Latin1Strings.encodeUtf8(text));
     }
 
     /**
@@ -194,15 +196,16 @@ public final class PluginsCommand {
         PluginSource pluginSource =
                 new PluginSource(
                         source,
-                        ByteStrings.decodeUtf8(invocation.flags().getString("sha256")),
+                        Latin1Strings.decodeUtf8(invocation.flags().getString("sha256")),
                         invocation.flags().getList("repository").stream()
-                                .map(ByteStrings::decodeUtf8)
+                                .map(Latin1Strings::decodeUtf8)
                                 .toList(),
                         home);
         PluginDirectory pluginDirectory = new PluginDirectory(directory(invocation));
         PluginDirectory.InstallResult result =
                 pluginDirectory.install(
-                        pluginSource, ByteStrings.decodeUtf8(invocation.flags().getString("name")));
+                        pluginSource,
+                        Latin1Strings.decodeUtf8(invocation.flags().getString("name")));
         StringBuilder text = new StringBuilder();
         for (PluginInfo plugin : result.plugins()) {
             text.append(
@@ -214,13 +217,13 @@ public final class PluginsCommand {
         for (String signer : result.signers()) {
             text.append("signed by ").append(signer).append('\n');
         }
-        terminal.print(ByteStrings.encodeUtf8(text.toString()));
+        terminal.print(Latin1Strings.encodeUtf8(text.toString()));
     }
 
     private void remove(Invocation invocation) throws IOException {
         String name = singleArgument(invocation);
         new PluginDirectory(directory(invocation)).remove(name);
-        terminal.print(ByteStrings.encodeUtf8("removed " + name + "\n"));
+        terminal.print(Latin1Strings.encodeUtf8("removed " + name + "\n"));
     }
 
     private void verify(Invocation invocation) throws IOException {
@@ -231,7 +234,7 @@ public final class PluginsCommand {
                         : List.of(singleArgument(invocation));
         for (String name : names) {
             pluginDirectory.verify(name);
-            terminal.print(ByteStrings.encodeUtf8(name + ": OK\n"));
+            terminal.print(Latin1Strings.encodeUtf8(name + ": OK\n"));
         }
     }
 
@@ -242,6 +245,6 @@ public final class PluginsCommand {
                             + " takes one argument: "
                             + invocation.command().use());
         }
-        return ByteStrings.decodeUtf8(invocation.arguments().getFirst());
+        return Latin1Strings.decodeUtf8(invocation.arguments().getFirst());
     }
 }

@@ -188,7 +188,7 @@ class FullDiskIT {
             assertTrue(store.applied().index() > committedIndex);
             await(member.put("x", "y"));
         }
-        SimulatedStore.SurvivingStorage survivors = store.crash(log, new Random(1));
+        SimulatedStore.SurvivingStorage survivors = store.copyAfterCrash(log, new Random(1));
         try (TestMember restarted =
                 new TestMember(survivors.log(), survivors.store()).awaitReady()) {
             assertEquals("w", text(restarted.get("k").value()));
@@ -467,7 +467,7 @@ class FullDiskIT {
             until(() -> log.failedResets() > 0);
             laggingReplica.close();
 
-            SimulatedStore.SurvivingStorage survivors = state.crash(log, new Random(1));
+            SimulatedStore.SurvivingStorage survivors = state.copyAfterCrash(log, new Random(1));
             Replica restarted = cluster.start("a", survivors.log(), survivors.store());
             until(() -> "new".equals(restarted.getLocally("k")));
             assertTrue(cluster.hashesMatch());

@@ -57,7 +57,7 @@ final class LaggingStateTest {
                 await(learner.node.ready());
             }
             for (long index = 0, lastIndex = log.lastIndex(); index <= lastIndex; index++) {
-                log = log.crash(DURABLE_ONLY);
+                log = log.copyAfterCrash(DURABLE_ONLY);
                 try (Replica learner =
                         cluster.startAdded(
                                 addedMember, log, stateStoreAt(log, index), Optional.empty())) {
@@ -83,8 +83,9 @@ final class LaggingStateTest {
             removedReplica.close();
             // No further write follows that could carry the commit index.
             SimulatedLog log = (SimulatedLog) survivor.log;
-            TestCluster.until(() -> log.crash(DURABLE_ONLY).hardState().commit() >= removalIndex);
-            SimulatedLog crashedLog = log.crash(DURABLE_ONLY);
+            TestCluster.until(
+                    () -> log.copyAfterCrash(DURABLE_ONLY).hardState().commit() >= removalIndex);
+            SimulatedLog crashedLog = log.copyAfterCrash(DURABLE_ONLY);
             survivor.close();
 
             Replica restartedReplica =
@@ -117,7 +118,7 @@ final class LaggingStateTest {
                 originalReplica.node.skipLeadershipTransfer();
             }
             for (long index = 0; index <= log.lastIndex(); index++) {
-                SimulatedLog logCopy = log.crash(DURABLE_ONLY);
+                SimulatedLog logCopy = log.copyAfterCrash(DURABLE_ONLY);
                 try (Replica forcedReplica =
                         cluster.startForced("a", logCopy, stateStoreAt(logCopy, index))) {
                     await(forcedReplica.node.ready());
@@ -139,15 +140,17 @@ final class LaggingStateTest {
         try (var member = new TestMember(config, log, new SimulatedStore()).awaitReady()) {
             await(member.put("key", "value"));
         }
-        SimulatedLog ownLog = log.crash(DURABLE_ONLY);
+        SimulatedLog ownLog = log.copyAfterCrash(DURABLE_ONLY);
         var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
                         () ->
                                 new TestMember(
-                                        config, ownLog, otherMembersStore.crash(DURABLE_ONLY)));
+                                        config,
+                                        ownLog,
+                                        otherMembersStore.copyAfterCrash(DURABLE_ONLY)));
         assertTrue(exception.getMessage().contains("is not a member"), exception.getMessage());
-        assertEquals(0, ownLog.crash(DURABLE_ONLY).baseIndex());
+        assertEquals(0, ownLog.copyAfterCrash(DURABLE_ONLY).baseIndex());
     }
 
     /** Returns a state store that has applied the log up to and including an index. */

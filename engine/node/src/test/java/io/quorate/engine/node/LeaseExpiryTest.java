@@ -308,8 +308,8 @@ class LeaseExpiryTest {
 
     private void restart(NodeConfig config) {
         member.close();
-        log = log.crash(DURABLE_ONLY);
-        store = store.crash(DURABLE_ONLY);
+        log = log.copyAfterCrash(DURABLE_ONLY);
+        store = store.copyAfterCrash(DURABLE_ONLY);
         member = awaitLessor(new TestMember(config, log, store));
     }
 

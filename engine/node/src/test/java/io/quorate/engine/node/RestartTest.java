@@ -50,8 +50,8 @@ class RestartTest {
             for (int i = 0; i < 20; i++) {
                 await(originalMember.put("k" + i % 3, "v" + i));
             }
-            log = log.crash(DURABLE_ONLY);
-            store = store.crash(DURABLE_ONLY);
+            log = log.copyAfterCrash(DURABLE_ONLY);
+            store = store.copyAfterCrash(DURABLE_ONLY);
         }
         assertEquals(0, store.applied().index());
         try (var restartedMember = new TestMember(log, store).awaitReady()) {
@@ -71,9 +71,10 @@ class RestartTest {
             await(originalMember.put("k", "v"));
             appliedIndex = originalMember.node.appliedIndex();
         }
-        var survivingStore = store.crash(DURABLE_ONLY);
+        var survivingStore = store.copyAfterCrash(DURABLE_ONLY);
         assertEquals(appliedIndex, survivingStore.applied().index());
-        try (var restartedMember = new TestMember(log.crash(DURABLE_ONLY), survivingStore)) {
+        try (var restartedMember =
+                new TestMember(log.copyAfterCrash(DURABLE_ONLY), survivingStore)) {
             assertEquals(
                     "v",
                     text(restartedMember.getLocally("k").value()),
@@ -96,7 +97,10 @@ class RestartTest {
                 TestMember.memberConfig(
                         "renamed", Map.of("x", List.of("http://elsewhere:1")), "other");
         try (var restartedMember =
-                new TestMember(otherConfig, log.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY))
+                new TestMember(
+                                otherConfig,
+                                log.copyAfterCrash(DURABLE_ONLY),
+                                store.copyAfterCrash(DURABLE_ONLY))
                         .awaitReady()) {
             assertEquals(id, restartedMember.node.memberId());
             assertEquals("renamed", restartedMember.node.status().members().getFirst().name());
@@ -114,7 +118,7 @@ class RestartTest {
                 await(originalMember.put("k", "v"));
             }
         }
-        var survivingLog = log.crash(DURABLE_ONLY);
+        var survivingLog = log.copyAfterCrash(DURABLE_ONLY);
         var emptyStore = new SimulatedStore();
         var exception =
                 assertThrows(
@@ -135,7 +139,9 @@ class RestartTest {
         var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
-                        () -> new TestMember(new SimulatedLog(), store.crash(DURABLE_ONLY)));
+                        () ->
+                                new TestMember(
+                                        new SimulatedLog(), store.copyAfterCrash(DURABLE_ONLY)));
         assertTrue(
                 exception.getMessage().contains("the Raft log is empty"), exception.getMessage());
     }
@@ -158,7 +164,8 @@ class RestartTest {
                         StorageException.CorruptionException.class,
                         () ->
                                 new TestMember(
-                                        otherLog.crash(DURABLE_ONLY), store.crash(DURABLE_ONLY)));
+                                        otherLog.copyAfterCrash(DURABLE_ONLY),
+                                        store.copyAfterCrash(DURABLE_ONLY)));
         assertTrue(exception.getMessage().contains("is not a member"), exception.getMessage());
     }
 
@@ -170,9 +177,9 @@ class RestartTest {
             await(originalMember.put("k", "v"));
         }
         // Simulates a crash after a snapshot at index 100 was installed, before the log was reset.
-        var installedStore = store.crash(DURABLE_ONLY);
+        var installedStore = store.copyAfterCrash(DURABLE_ONLY);
         installedStore.commit(new WriteBatch(), new LogPosition(100, 5), Durability.SYNC);
-        var staleLog = log.crash(DURABLE_ONLY);
+        var staleLog = log.copyAfterCrash(DURABLE_ONLY);
         try (var restartedMember = new TestMember(staleLog, installedStore).awaitReady()) {
             assertEquals(100, staleLog.baseIndex());
             assertEquals("v", text(restartedMember.get("k").value()));
@@ -189,7 +196,7 @@ class RestartTest {
             await(originalMember.put("k", "v"));
         }
         // Uncommitted entries of term 7 cover the index at which a snapshot of term 8 ends.
-        var staleLog = log.crash(DURABLE_ONLY);
+        var staleLog = log.copyAfterCrash(DURABLE_ONLY);
         long snapshotIndex = staleLog.lastIndex() + 2;
         await(
                 staleLog.append(
@@ -198,7 +205,7 @@ class RestartTest {
                                 new LogEntry(snapshotIndex, 7, 0, new byte[0]),
                                 new LogEntry(snapshotIndex + 1, 7, 0, new byte[0])),
                         new HardState(8, 0, 0)));
-        var installedStore = store.crash(DURABLE_ONLY);
+        var installedStore = store.copyAfterCrash(DURABLE_ONLY);
         installedStore.commit(new WriteBatch(), new LogPosition(snapshotIndex, 8), Durability.SYNC);
         try (var restartedMember = new TestMember(staleLog, installedStore).awaitReady()) {
             assertEquals(snapshotIndex, staleLog.baseIndex());
@@ -224,7 +231,7 @@ class RestartTest {
         var exception =
                 assertThrows(
                         StorageException.CorruptionException.class,
-                        () -> new TestMember(otherLog, store.crash(DURABLE_ONLY)));
+                        () -> new TestMember(otherLog, store.copyAfterCrash(DURABLE_ONLY)));
         assertTrue(
                 exception.getMessage().contains("but the log has term 9"), exception.getMessage());
     }
@@ -286,12 +293,13 @@ class RestartTest {
         // Field 2000 of InternalRaftRequest, as an empty message.
         byte[] unknownRequest = {(byte) 0x82, 0x7d, 0};
         long nextIndex = log.lastIndex() + 1;
-        var logWithUnknownEntry = log.crash(DURABLE_ONLY);
+        var logWithUnknownEntry = log.copyAfterCrash(DURABLE_ONLY);
         await(
                 logWithUnknownEntry.append(
                         List.of(new LogEntry(nextIndex, 2, 0, unknownRequest)),
                         new HardState(2, 0, nextIndex)));
-        try (var restartedMember = new TestMember(logWithUnknownEntry, store.crash(DURABLE_ONLY))) {
+        try (var restartedMember =
+                new TestMember(logWithUnknownEntry, store.copyAfterCrash(DURABLE_ONLY))) {
             Throwable cause = await(restartedMember.failure);
             assertTrue(
                     cause.getMessage().contains("start the release that wrote it"),
@@ -389,7 +397,7 @@ class RestartTest {
             }
             // Writes acknowledged before the crash must survive it.
             Map<String, Long> expectedRevisions = new HashMap<>(acknowledgedRevisions);
-            var survivors = store.crash(log, random);
+            var survivors = store.copyAfterCrash(log, random);
             member.close();
             for (Thread client : clients) {
                 client.join();
@@ -398,7 +406,8 @@ class RestartTest {
             store = survivors.store();
             acknowledgedRevisions.keySet().retainAll(expectedRevisions.keySet());
             assertRecovered(
-                    new TestMember(config, log.crash(DURABLE_ONLY), store.crash(random)),
+                    new TestMember(
+                            config, log.copyAfterCrash(DURABLE_ONLY), store.copyAfterCrash(random)),
                     expectedRevisions,
                     seed);
         }

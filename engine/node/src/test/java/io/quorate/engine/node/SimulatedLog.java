@@ -39,7 +39,7 @@ public final class SimulatedLog implements RaftLog {
     private boolean closed;
 
     /** Returns a log that a crash at this moment could leave behind. */
-    public synchronized SimulatedLog crash(RandomGenerator random) {
+    public synchronized SimulatedLog copyAfterCrash(RandomGenerator random) {
         SimulatedLog survivor = new SimulatedLog();
         int survivingOpCount = durableOpCount + random.nextInt(ops.size() - durableOpCount + 1);
         for (Op op : ops.subList(0, survivingOpCount)) {

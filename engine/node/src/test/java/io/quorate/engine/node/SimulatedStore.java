@@ -49,7 +49,7 @@ public final class SimulatedStore extends ForwardingStateStore {
     }
 
     /** Returns a store that a crash at this moment could leave behind. */
-    public SimulatedStore crash(RandomGenerator random) {
+    public SimulatedStore copyAfterCrash(RandomGenerator random) {
         lock.lock();
         try {
             SimulatedStore survivor = new SimulatedStore();
@@ -65,11 +65,11 @@ public final class SimulatedStore extends ForwardingStateStore {
     }
 
     /** Crashes the log and the store at the same moment. */
-    public SurvivingStorage crash(SimulatedLog log, RandomGenerator random) {
+    public SurvivingStorage copyAfterCrash(SimulatedLog log, RandomGenerator random) {
         lock.lock();
         try {
             synchronized (log) {
-                return new SurvivingStorage(log.crash(random), crash(random));
+                return new SurvivingStorage(log.copyAfterCrash(random), copyAfterCrash(random));
             }
         } finally {
             lock.unlock();

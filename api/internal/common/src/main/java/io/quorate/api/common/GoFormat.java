@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /**
  * Parses and formats values like Go's {@code strconv}, {@code time} and {@code fmt} packages,
  * including their error messages, which users' scripts may match. All strings are byte strings (see
- * {@link ByteStrings}). Invalid input causes an {@link InvalidValueException}.
+ * {@link Latin1Strings}). Invalid input causes an {@link InvalidValueException}.
  */
 public final class GoFormat {
     private static final BigInteger INT64_MAX = BigInteger.valueOf(Long.MAX_VALUE);
@@ -144,7 +144,7 @@ public final class GoFormat {
 
     private static BigInteger nanosPerUnit(String unit, String text) {
         return BigInteger.valueOf(
-                switch (ByteStrings.decodeUtf8(unit)) {
+                switch (Latin1Strings.decodeUtf8(unit)) {
                     case "ns" -> 1L;
                     case "us", "µs", "μs" -> 1_000L;
                     case "ms" -> 1_000_000L;
@@ -172,7 +172,9 @@ public final class GoFormat {
         String sign = duration.isNegative() ? "-" : "";
         long nanos = Math.abs(duration.toNanos());
         if (nanos < 1_000) return sign + nanos + "ns";
-        if (nanos < 1_000_000) return sign + formatDecimal(nanos, 3) + ByteStrings.encodeUtf8("µs");
+        if (nanos < 1_000_000) {
+            return sign + formatDecimal(nanos, 3) + Latin1Strings.encodeUtf8("µs");
+        }
         if (nanos < 1_000_000_000) return sign + formatDecimal(nanos, 6) + "ms";
         long minutes = nanos / 60_000_000_000L;
         String seconds = formatDecimal(nanos % 60_000_000_000L, 9) + "s";
@@ -206,7 +208,7 @@ public final class GoFormat {
                 appendEscapedAscii(out, c);
                 position++;
             } else {
-                int length = ByteStrings.utf8SequenceLength(bytes, position);
+                int length = Latin1Strings.utf8SequenceLength(bytes, position);
                 if (length == 0) {
                     appendHexEscape(out, "\\x", c, 2);
                     position++;
@@ -238,7 +240,7 @@ public final class GoFormat {
     }
 
     private static void appendEscapedRune(StringBuilder out, String utf8) {
-        int rune = ByteStrings.decodeUtf8(utf8).codePointAt(0);
+        int rune = Latin1Strings.decodeUtf8(utf8).codePointAt(0);
         if (isPrint(rune)) out.append(utf8);
         else if (rune >= 0x10000) appendHexEscape(out, "\\U", rune, 8);
         else appendHexEscape(out, "\\u", rune, 4);
@@ -321,7 +323,7 @@ public final class GoFormat {
                 if (!Character.isValidCodePoint(rune) || rune >= 0xd800 && rune < 0xe000) {
                     throw new InvalidValueException(SYNTAX_ERROR);
                 }
-                out.append(ByteStrings.encodeUtf8(Character.toString(rune)));
+                out.append(Latin1Strings.encodeUtf8(Character.toString(rune)));
                 return position + 1 + count;
             }
             case '0', '1', '2', '3', '4', '5', '6', '7' -> {

@@ -45,7 +45,7 @@ public record GoUrl(
      *     ":b" after host}
      */
     public static GoUrl parse(String text) {
-        String bytes = ByteStrings.encodeUtf8(text);
+        String bytes = Latin1Strings.encodeUtf8(text);
         int fragmentStart = bytes.indexOf('#');
         String urlForErrorMessage = fragmentStart < 0 ? bytes : bytes.substring(0, fragmentStart);
         String fragment =
@@ -60,7 +60,7 @@ public record GoUrl(
             return url;
         } catch (InvalidValueException e) {
             throw new InvalidValueException(
-                    ByteStrings.decodeUtf8(
+                    Latin1Strings.decodeUtf8(
                             "parse " + GoFormat.quote(urlForErrorMessage) + ": " + e.getMessage()));
         }
     }
@@ -89,7 +89,7 @@ public record GoUrl(
 
     /** Percent-encodes a decoded host, as in {@code [fe80::1%25eth0]}. */
     static String encodeHost(String hostPort) {
-        return encode(ByteStrings.encodeUtf8(hostPort), HOST_CHARS);
+        return encode(Latin1Strings.encodeUtf8(hostPort), HOST_CHARS);
     }
 
     // The methods below work on strings of UTF-8 bytes, as Go does.
@@ -103,11 +103,11 @@ public record GoUrl(
         int queryStart = url.indexOf('?');
         String rest = url.substring(base.length(), queryStart < 0 ? url.length() : queryStart);
         String suffix =
-                ByteStrings.decodeUtf8(
+                Latin1Strings.decodeUtf8(
                         (queryStart < 0 ? "" : url.substring(queryStart)) + fragment);
         if (!rest.startsWith("/")) {
             if (!scheme.isEmpty()) {
-                String opaque = ByteStrings.decodeUtf8(rest);
+                String opaque = Latin1Strings.decodeUtf8(rest);
                 return new GoUrl(scheme, "", "", "", opaque, suffix, base + opaque);
             }
             if (rest.split("/", 2)[0].contains(":")) {
@@ -132,10 +132,10 @@ public record GoUrl(
         if (host.startsWith("[")) host = host.substring(1, host.length() - 1);
         return new GoUrl(
                 scheme,
-                ByteStrings.decodeUtf8(host),
+                Latin1Strings.decodeUtf8(host),
                 hasPort ? hostPort.substring(colon + 1) : "",
-                ByteStrings.decodeUtf8(hostPort),
-                ByteStrings.decodeUtf8(path),
+                Latin1Strings.decodeUtf8(hostPort),
+                Latin1Strings.decodeUtf8(path),
                 suffix,
                 base);
     }

@@ -22,8 +22,9 @@ final class GoFormatTest {
                 "\"\\t\\x01\\xff\\u2028\"", GoFormat.quote("\t\u0001\u00ff\u00e2\u0080\u00a8"));
         assertEquals("\"\\a\\b\\f\\n\\r\\v\\x7f\"", GoFormat.quote("\u0007\b\f\n\r\u000b\u007f"));
         assertEquals(
-                ByteStrings.encodeUtf8("\"é€😀\""), GoFormat.quote(ByteStrings.encodeUtf8("é€😀")));
-        assertEquals("\"\\U000e0001\"", GoFormat.quote(ByteStrings.encodeUtf8("\udb40\udc01")));
+                Latin1Strings.encodeUtf8("\"é€😀\""),
+                GoFormat.quote(Latin1Strings.encodeUtf8("é€😀")));
+        assertEquals("\"\\U000e0001\"", GoFormat.quote(Latin1Strings.encodeUtf8("\udb40\udc01")));
         // Overlong encodings and surrogates are invalid UTF-8.
         assertEquals(
                 "\"\\xc0\\x80\\xed\\xa0\\x80\"", GoFormat.quote("\u00c0\u0080\u00ed\u00a0\u0080"));
@@ -38,7 +39,7 @@ final class GoFormatTest {
         for (int i = 0; i < 2000; i++) {
             byte[] bytes = new byte[random.nextInt(12)];
             random.nextBytes(bytes);
-            String text = ByteStrings.of(bytes);
+            String text = Latin1Strings.of(bytes);
             assertEquals(text, GoFormat.unquote(GoFormat.quote(text)), () -> "seed " + seed);
         }
     }
@@ -123,8 +124,8 @@ final class GoFormatTest {
         "3ns,3ns"
     })
     void parsesAndFormatsDurations(String text, String formatted) {
-        Duration duration = GoFormat.parseDuration(ByteStrings.encodeUtf8(text));
-        assertEquals(ByteStrings.encodeUtf8(formatted), GoFormat.formatDuration(duration));
+        Duration duration = GoFormat.parseDuration(Latin1Strings.encodeUtf8(text));
+        assertEquals(Latin1Strings.encodeUtf8(formatted), GoFormat.formatDuration(duration));
     }
 
     @ParameterizedTest

@@ -58,7 +58,7 @@ class TextFuzzTest {
     @FuzzTarget(allowedExceptions = InvalidValueException.class)
     void goText(byte[] input) {
         if (input.length == 0) return;
-        String text = ByteStrings.of(input).substring(1);
+        String text = Latin1Strings.of(input).substring(1);
         assertEquals(text, assertDoesNotThrow(() -> GoFormat.unquote(GoFormat.quote(text))));
         switch (input[0]) {
             case 'b' -> GoFormat.parseBool(text);

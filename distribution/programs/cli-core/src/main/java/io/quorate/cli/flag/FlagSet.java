@@ -1,6 +1,6 @@
 package io.quorate.cli.flag;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -112,7 +112,7 @@ public final class FlagSet {
     }
 
     private static String quoteFirstChar(String text) {
-        return "'" + ByteStrings.encodeUtf8(text.substring(0, 1)) + "'";
+        return "'" + Latin1Strings.encodeUtf8(text.substring(0, 1)) + "'";
     }
 
     /** Returns the arguments before {@code --} that are neither flags nor flag values. */

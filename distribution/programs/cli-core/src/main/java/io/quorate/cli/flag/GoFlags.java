@@ -1,8 +1,8 @@
 package io.quorate.cli.flag;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Redaction;
 
 import java.util.ArrayList;
@@ -87,8 +87,8 @@ public record GoFlags<F extends FlagSpec>(
             return new Assignment<>(flag, text);
         } catch (InvalidValueException e) {
             String quotedValue =
-                    ByteStrings.decodeUtf8(
-                            GoFormat.quote(ByteStrings.encodeUtf8(flag.redact(text))));
+                    Latin1Strings.decodeUtf8(
+                            GoFormat.quote(Latin1Strings.encodeUtf8(flag.redact(text))));
             throw new UsageException(
                     flag.isBoolean()
                             ? "invalid boolean value %s for -%s: %s"

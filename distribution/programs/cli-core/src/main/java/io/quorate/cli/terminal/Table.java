@@ -1,6 +1,6 @@
 package io.quorate.cli.terminal;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class Table {
             List<String> cells = new ArrayList<>();
             for (int i = 0; i < widths.length; i++) {
                 cells.add(
-                        " ".repeat(widths[i] - ByteStrings.countCharacters(row.get(i)))
+                        " ".repeat(widths[i] - Latin1Strings.countCharacters(row.get(i)))
                                 + row.get(i));
             }
             appendRow(out, cells);
@@ -56,7 +56,7 @@ public final class Table {
         for (int i = 0; i < widths.length; i++) {
             widths[i] = headings.get(i).length();
             for (List<String> row : rows) {
-                widths[i] = Math.max(widths[i], ByteStrings.countCharacters(row.get(i)));
+                widths[i] = Math.max(widths[i], Latin1Strings.countCharacters(row.get(i)));
             }
         }
         return widths;
@@ -71,12 +71,12 @@ public final class Table {
             StringBuilder out, int[] widths, String left, String middle, String right) {
         List<String> segments = new ArrayList<>();
         for (int width : widths) segments.add("─".repeat(width + 2));
-        out.append(ByteStrings.encodeUtf8(left + String.join(middle, segments) + right))
+        out.append(Latin1Strings.encodeUtf8(left + String.join(middle, segments) + right))
                 .append('\n');
     }
 
     private static void appendRow(StringBuilder out, List<String> cells) {
-        String bar = ByteStrings.encodeUtf8("│");
+        String bar = Latin1Strings.encodeUtf8("│");
         out.append(bar);
         for (String cell : cells) out.append(' ').append(cell).append(' ').append(bar);
         out.append('\n');

@@ -1,6 +1,6 @@
 package io.quorate.cli.terminal;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -13,8 +13,9 @@ import java.io.OutputStream;
 import java.util.Optional;
 
 /**
- * Standard input, output and error for byte strings. Output is buffered until {@link #flush}. Error
- * lines are written immediately, after any buffered output. Thread-safe.
+ * Standard input, output and error for strings that hold one byte per character (ISO-8859-1).
+ * Output is buffered until {@link #flush}. Error lines are written immediately, after any buffered
+ * output. Thread-safe.
  */
 public final class Terminal {
     private static final int MAX_BUFFERED_BYTES = 1 << 16;
@@ -44,7 +45,7 @@ public final class Terminal {
 
     /** Prints a byte string to standard output. */
     public synchronized void print(String bytes) {
-        buffer.writeBytes(ByteStrings.toArray(bytes));
+        buffer.writeBytes(Latin1Strings.toArray(bytes));
         if (buffer.size() > MAX_BUFFERED_BYTES) flush();
     }
 
@@ -63,12 +64,12 @@ public final class Terminal {
     /** Prints a line to standard error. */
     public synchronized void printlnErr(String bytes) {
         flush();
-        write(err, ByteStrings.toArray(bytes + "\n"));
+        write(err, Latin1Strings.toArray(bytes + "\n"));
     }
 
     /** Prints to standard error without a newline and without flushing standard output. */
     public synchronized void printErr(String bytes) {
-        write(err, ByteStrings.toArray(bytes));
+        write(err, Latin1Strings.toArray(bytes));
     }
 
     /** Flushes standard output. */
@@ -90,7 +91,7 @@ public final class Terminal {
 
     /** Reads standard input to its end. */
     public String readAll() throws IOException {
-        return ByteStrings.of(in.readAllBytes());
+        return Latin1Strings.of(in.readAllBytes());
     }
 
     /**
@@ -100,14 +101,14 @@ public final class Terminal {
     public String readWord() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int c = in.read(); c >= 0 && c != '\n'; c = in.read()) line.write(c);
-        return ByteStrings.of(line.toByteArray()).strip().split("\\s", 2)[0];
+        return Latin1Strings.of(line.toByteArray()).strip().split("\\s", 2)[0];
     }
 
     /** Reads one line without its terminator. Returns empty if the input ends before a newline. */
     public Optional<String> readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int c = in.read(); c >= 0; c = in.read()) {
-            if (c == '\n') return Optional.of(ByteStrings.of(line.toByteArray()));
+            if (c == '\n') return Optional.of(Latin1Strings.of(line.toByteArray()));
             line.write(c);
         }
         return Optional.empty();

@@ -2,7 +2,7 @@ package io.quorate.cli.terminal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ final class TableTest {
         List<List<String>> rows =
                 List.of(
                         List.of("127.0.0.1:2379", "3063531522"),
-                        List.of(ByteStrings.encodeUtf8("häll"), "1"));
+                        List.of(Latin1Strings.encodeUtf8("häll"), "1"));
         assertEquals(
                 """
                 ┌────────────────┬───────────────┐
@@ -26,7 +26,7 @@ final class TableTest {
                 │           häll │             1 │
                 └────────────────┴───────────────┘
                 """,
-                ByteStrings.decodeUtf8(
+                Latin1Strings.decodeUtf8(
                         new Table(List.of("endpoint", "hash_revision"), rows).render()));
     }
 
@@ -39,6 +39,6 @@ final class TableTest {
                 │ ID │
                 └────┘
                 """,
-                ByteStrings.decodeUtf8(new Table(List.of("id"), List.of()).render()));
+                Latin1Strings.decodeUtf8(new Table(List.of("id"), List.of()).render()));
     }
 }

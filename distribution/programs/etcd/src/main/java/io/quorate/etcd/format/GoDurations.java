@@ -1,7 +1,7 @@
 package io.quorate.etcd.format;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 
 import java.time.Duration;
 
@@ -16,10 +16,10 @@ public final class GoDurations {
      * @throws io.quorate.api.common.InvalidValueException if the syntax is invalid
      */
     public static Duration parse(String text) {
-        return GoFormat.parseDuration(ByteStrings.encodeUtf8(text));
+        return GoFormat.parseDuration(Latin1Strings.encodeUtf8(text));
     }
 
     public static String format(Duration duration) {
-        return ByteStrings.decodeUtf8(GoFormat.formatDuration(duration));
+        return Latin1Strings.decodeUtf8(GoFormat.formatDuration(duration));
     }
 }

@@ -2,7 +2,7 @@ package io.quorate.etcdctl.connection;
 
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.EnvironmentFlags;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -228,7 +228,7 @@ public final class CommandContext {
         } catch (IllegalArgumentException badEndpoint) {
             throw new ExitException(
                     ExitException.BAD_CONNECTION,
-                    ByteStrings.encodeUtf8(String.valueOf(badEndpoint.getMessage())));
+                    Latin1Strings.encodeUtf8(String.valueOf(badEndpoint.getMessage())));
         }
     }
 
@@ -307,7 +307,7 @@ public final class CommandContext {
 
         private static Optional<Path> requireReadableFile(String name) {
             if (name.isEmpty()) return Optional.empty();
-            Path path = Path.of(ByteStrings.decodeUtf8(name));
+            Path path = Path.of(Latin1Strings.decodeUtf8(name));
             if (!Files.exists(path)) {
                 throw ExitException.badArguments("open " + name + ": no such file or directory");
             }

@@ -1,7 +1,7 @@
 package io.quorate.etcdctl.connection;
 
 import io.quorate.api.client.connection.ConnectionException;
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.HashSet;
@@ -68,7 +68,7 @@ final class ConnectionHints {
                 };
         // Replace control characters, because the message may quote untrusted names from the
         // server's certificate.
-        return ByteStrings.encodeUtf8(
+        return Latin1Strings.encodeUtf8(
                 String.valueOf(failure.getMessage()).replaceAll("\\p{Cc}", "?") + flagHint);
     }
 }

@@ -1,7 +1,7 @@
 package io.quorate.etcdctl.connection;
 
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
@@ -38,7 +38,7 @@ public final class CredentialPrompt {
 
     private static ClientConfig.Credentials credentials(String user, String password) {
         return new ClientConfig.Credentials(
-                ByteStrings.decodeUtf8(user), ByteStrings.decodeUtf8(password));
+                Latin1Strings.decodeUtf8(user), Latin1Strings.decodeUtf8(password));
     }
 
     /**
@@ -52,7 +52,7 @@ public final class CredentialPrompt {
         if (console != null && console.isTerminal()) {
             char[] passwordChars = console.readPassword();
             if (passwordChars == null) throw new IOException("EOF");
-            return ByteStrings.encodeUtf8(new String(passwordChars));
+            return Latin1Strings.encodeUtf8(new String(passwordChars));
         }
         String line = terminal.readLine().orElse("");
         terminal.println("");

@@ -1,7 +1,7 @@
 package io.quorate.etcdctl.connection;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;
 import io.quorate.cli.terminal.ExitException;
@@ -45,7 +45,7 @@ public final class SrvDiscovery {
                     .toList();
         } catch (DnsException e) {
             throw new ExitException(
-                    ExitException.ERROR, ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
+                    ExitException.ERROR, Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
         }
     }
 }

@@ -3,8 +3,8 @@ package io.quorate.etcdctl.printer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.AuthRoleGetResponse;
@@ -137,7 +137,7 @@ final class FieldsPrinter extends Printer {
                 case RESPONSE_RANGE -> get(operation.getResponseRange());
                 case RESPONSE_DELETE_RANGE -> delete(operation.getResponseDeleteRange());
                 case RESPONSE_TXN, RESPONSE_NOT_SET ->
-                        printQuoted("Unknown", ByteStrings.encodeUtf8(operation.toString()));
+                        printQuoted("Unknown", Latin1Strings.encodeUtf8(operation.toString()));
             }
         }
     }
@@ -195,12 +195,12 @@ final class FieldsPrinter extends Printer {
         printHeader(response.getHeader());
         for (Member member : response.getMembersList()) {
             printId("ID", member.getID());
-            printQuoted("Name", ByteStrings.encodeUtf8(member.getName()));
+            printQuoted("Name", Latin1Strings.encodeUtf8(member.getName()));
             for (String url : member.getPeerURLsList()) {
-                printQuoted("PeerURL", ByteStrings.encodeUtf8(url));
+                printQuoted("PeerURL", Latin1Strings.encodeUtf8(url));
             }
             for (String url : member.getClientURLsList()) {
-                printQuoted("ClientURL", ByteStrings.encodeUtf8(url));
+                printQuoted("ClientURL", Latin1Strings.encodeUtf8(url));
             }
             printRaw("IsLearner", String.valueOf(member.getIsLearner()));
             printBlankLine();
@@ -234,7 +234,9 @@ final class FieldsPrinter extends Printer {
             printUnsigned("RaftAppliedIndex", response.getRaftAppliedIndex());
             printRaw(
                     "Errors",
-                    "[" + ByteStrings.encodeUtf8(String.join(" ", response.getErrorsList())) + "]");
+                    "["
+                            + Latin1Strings.encodeUtf8(String.join(" ", response.getErrorsList()))
+                            + "]");
             printQuoted("Endpoint", status.endpoint());
             printQuoted("DowngradeTargetVersion", response.getDowngradeInfo().getTargetVersion());
             printRaw("DowngradeEnabled", String.valueOf(response.getDowngradeInfo().getEnabled()));
@@ -288,7 +290,7 @@ final class FieldsPrinter extends Printer {
         printHeader(response.getHeader());
         StringBuilder roles = new StringBuilder("\"Roles\" :");
         for (String role : response.getRolesList()) {
-            roles.append(' ').append(GoFormat.quote(ByteStrings.encodeUtf8(role)));
+            roles.append(' ').append(GoFormat.quote(Latin1Strings.encodeUtf8(role)));
         }
         terminal.println(roles.toString());
     }

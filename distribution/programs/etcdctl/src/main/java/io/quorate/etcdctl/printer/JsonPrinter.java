@@ -3,8 +3,8 @@ package io.quorate.etcdctl.printer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.json.EtcdctlJson;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
@@ -40,13 +40,13 @@ final class JsonPrinter extends Printer {
 
     @Override
     void printDefault(Message response) {
-        terminal.println(ByteStrings.encodeUtf8(EtcdctlJson.toJson(response)));
+        terminal.println(Latin1Strings.encodeUtf8(EtcdctlJson.toJson(response)));
     }
 
     private void printObject(Consumer<JsonWriter> fields) {
         JsonWriter json = JsonWriter.goCompatible().beginObject();
         fields.accept(json);
-        terminal.println(ByteStrings.encodeUtf8(json.endObject().toString()));
+        terminal.println(Latin1Strings.encodeUtf8(json.endObject().toString()));
     }
 
     @Override
@@ -205,7 +205,7 @@ final class JsonPrinter extends Printer {
             elements.forEach(elementWriter);
             json.endArray();
         }
-        terminal.println(ByteStrings.encodeUtf8(json.toString()));
+        terminal.println(Latin1Strings.encodeUtf8(json.toString()));
     }
 
     @Override
@@ -215,11 +215,11 @@ final class JsonPrinter extends Printer {
                 endpoints,
                 health -> {
                     json.beginObject();
-                    json.name("endpoint").value(ByteStrings.decodeUtf8(health.endpoint()));
+                    json.name("endpoint").value(Latin1Strings.decodeUtf8(health.endpoint()));
                     json.name("health").value(health.healthy());
-                    json.name("took").value(ByteStrings.decodeUtf8(health.took()));
+                    json.name("took").value(Latin1Strings.decodeUtf8(health.took()));
                     if (!health.error().isEmpty()) {
-                        json.name("error").value(ByteStrings.decodeUtf8(health.error()));
+                        json.name("error").value(Latin1Strings.decodeUtf8(health.error()));
                     }
                     json.endObject();
                 },
@@ -247,7 +247,7 @@ final class JsonPrinter extends Printer {
     private static void writeEndpointResult(
             JsonWriter json, String endpoint, String name, Message response) {
         json.beginObject();
-        json.name("Endpoint").value(ByteStrings.decodeUtf8(endpoint));
+        json.name("Endpoint").value(Latin1Strings.decodeUtf8(endpoint));
         EtcdctlJson.write(response, json.name(name));
         json.endObject();
     }

@@ -3,8 +3,8 @@ package io.quorate.etcdctl.printer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.AuthRoleGetResponse;
@@ -336,7 +336,7 @@ final class SimplePrinter extends Printer {
 
     @Override
     public void roleList(AuthRoleListResponse response) {
-        for (String role : response.getRolesList()) println(ByteStrings.encodeUtf8(role));
+        for (String role : response.getRolesList()) println(Latin1Strings.encodeUtf8(role));
     }
 
     @Override
@@ -344,13 +344,13 @@ final class SimplePrinter extends Printer {
         println("User: " + user);
         StringBuilder roles = new StringBuilder("Roles:");
         for (String role : response.getRolesList()) {
-            roles.append(' ').append(ByteStrings.encodeUtf8(role));
+            roles.append(' ').append(Latin1Strings.encodeUtf8(role));
         }
         println(roles.toString());
     }
 
     @Override
     public void userList(AuthUserListResponse response) {
-        for (String user : response.getUsersList()) println(ByteStrings.encodeUtf8(user));
+        for (String user : response.getUsersList()) println(Latin1Strings.encodeUtf8(user));
     }
 }

@@ -1,7 +1,7 @@
 package io.quorate.etcdctl.printer;
 
 import io.quorate.api.common.ByteSizes;
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmType;
 import io.quorate.api.proto.Member;
@@ -47,9 +47,9 @@ final class TableRows {
                     List.of(
                             Long.toHexString(member.getID()),
                             member.getName().isEmpty() ? "unstarted" : "started",
-                            ByteStrings.encodeUtf8(member.getName()),
-                            ByteStrings.encodeUtf8(String.join(",", member.getPeerURLsList())),
-                            ByteStrings.encodeUtf8(String.join(",", member.getClientURLsList())),
+                            Latin1Strings.encodeUtf8(member.getName()),
+                            Latin1Strings.encodeUtf8(String.join(",", member.getPeerURLsList())),
+                            Latin1Strings.encodeUtf8(String.join(",", member.getClientURLsList())),
                             String.valueOf(member.getIsLearner())));
         }
         return rows;
@@ -88,7 +88,7 @@ final class TableRows {
                             Long.toUnsignedString(response.getRaftTerm()),
                             Long.toUnsignedString(response.getRaftIndex()),
                             Long.toUnsignedString(response.getRaftAppliedIndex()),
-                            ByteStrings.encodeUtf8(String.join(", ", response.getErrorsList())),
+                            Latin1Strings.encodeUtf8(String.join(", ", response.getErrorsList())),
                             response.getDowngradeInfo().getTargetVersion(),
                             String.valueOf(response.getDowngradeInfo().getEnabled())));
         }

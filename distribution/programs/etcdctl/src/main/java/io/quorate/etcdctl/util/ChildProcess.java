@@ -2,9 +2,9 @@ package io.quorate.etcdctl.util;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.CallerEnvironment;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 
 import java.io.File;
 import java.io.IOException;
@@ -45,13 +45,13 @@ public final class ChildProcess {
                     "exec: " + GoFormat.quote(program) + ": executable file not found in $PATH");
         }
         ProcessBuilder builder =
-                new ProcessBuilder(command.stream().map(ByteStrings::decodeUtf8).toList())
+                new ProcessBuilder(command.stream().map(Latin1Strings::decodeUtf8).toList())
                         .redirectInput(new File("/dev/null"))
                         .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                         .redirectError(ProcessBuilder.Redirect.INHERIT);
         CallerEnvironment.restore(builder);
         variables.forEach(
-                (name, value) -> builder.environment().put(name, ByteStrings.decodeUtf8(value)));
+                (name, value) -> builder.environment().put(name, Latin1Strings.decodeUtf8(value)));
         try {
             return builder.start().waitFor();
         } catch (IOException e) {
@@ -66,7 +66,8 @@ public final class ChildProcess {
         for (String directory : path.split(File.pathSeparator)) {
             File file =
                     new File(
-                            directory.isEmpty() ? "." : directory, ByteStrings.decodeUtf8(program));
+                            directory.isEmpty() ? "." : directory,
+                            Latin1Strings.decodeUtf8(program));
             if (file.isFile() && file.canExecute()) return true;
         }
         return false;

@@ -2,7 +2,7 @@ package io.quorate.etcdctl.util;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import java.nio.charset.StandardCharsets;
 
@@ -18,7 +18,7 @@ public final class KeyRanges {
 
     /** Converts a string with one {@code char} per byte to bytes. */
     public static ByteString fromLatin1(String bytes) {
-        return ByteString.copyFrom(ByteStrings.toArray(bytes));
+        return ByteString.copyFrom(Latin1Strings.toArray(bytes));
     }
 
     /** Converts bytes to a string with one {@code char} per byte. */

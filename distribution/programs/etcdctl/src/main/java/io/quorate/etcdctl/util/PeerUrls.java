@@ -1,7 +1,7 @@
 package io.quorate.etcdctl.util;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.cli.terminal.ExitException;
 
@@ -18,10 +18,10 @@ public final class PeerUrls {
      */
     public static void validate(List<String> urls) {
         try {
-            for (String url : urls) MemberUrl.parse(ByteStrings.decodeUtf8(url));
+            for (String url : urls) MemberUrl.parse(Latin1Strings.decodeUtf8(url));
         } catch (InvalidValueException e) {
             throw new ExitException(
-                    ExitException.ERROR, ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
+                    ExitException.ERROR, Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
         }
     }
 }

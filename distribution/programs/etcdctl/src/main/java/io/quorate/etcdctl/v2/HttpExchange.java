@@ -2,8 +2,8 @@ package io.quorate.etcdctl.v2;
 
 import io.grpc.Deadline;
 import io.quorate.api.client.connection.ClientTlsConfig;
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.HttpUrl;
@@ -62,7 +62,7 @@ final class HttpExchange {
             url = HttpUrl.parse(endpoint);
         } catch (InvalidValueException e) {
             throw new V2Exception(
-                    Stage.RECEIVED, ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
+                    Stage.RECEIVED, Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
         }
         TlsLayer tlsLayer = TlsLayer.of(tls::context, tls.serverName());
         try (var client = new HttpClient(tlsLayer, timeRemaining(headerDeadline), 1)) {
@@ -80,11 +80,11 @@ final class HttpExchange {
             if (!v2Request.contentType().isEmpty()) {
                 request =
                         request.withBody(
-                                v2Request.contentType(), ByteStrings.toArray(v2Request.body()));
+                                v2Request.contentType(), Latin1Strings.toArray(v2Request.body()));
             }
             Response response = client.send(url.origin(), request);
             return new V2Response(
-                    response.status(), response.headers(), ByteStrings.of(response.body()));
+                    response.status(), response.headers(), Latin1Strings.of(response.body()));
         } catch (SocketTimeoutException e) {
             throw e;
         } catch (IOException e) {
@@ -100,7 +100,7 @@ final class HttpExchange {
     private static V2Exception toV2Exception(MemberUrl server, IOException e) {
         String address =
                 (server.isUnixSocket() ? "unix " : "tcp ")
-                        + ByteStrings.encodeUtf8(server.hostPort());
+                        + Latin1Strings.encodeUtf8(server.hostPort());
         String message = e.getMessage() == null ? "failed" : e.getMessage();
         String reason = message.toLowerCase(Locale.ROOT);
         return switch (e) {
@@ -108,13 +108,13 @@ final class HttpExchange {
                     new V2Exception(
                             Stage.NOT_SENT,
                             "dial tcp: lookup "
-                                    + ByteStrings.encodeUtf8(server.host())
+                                    + Latin1Strings.encodeUtf8(server.host())
                                     + ": no such host");
             case ConnectException _ ->
                     new V2Exception(Stage.NOT_SENT, "dial " + address + ": connect: " + reason);
             case EOFException _ -> new V2Exception(Stage.RECEIVED, "EOF");
             case SSLException _, ProtocolException _ ->
-                    new V2Exception(Stage.RECEIVED, ByteStrings.encodeUtf8(message));
+                    new V2Exception(Stage.RECEIVED, Latin1Strings.encodeUtf8(message));
             default -> new V2Exception(Stage.INTERRUPTED, "read " + address + ": read: " + reason);
         };
     }

@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -123,7 +123,9 @@ final class V2AuthCommands {
         V2Response response = getEntity(new V2Context(invocation), "user", name);
         List<String> roles = parseResponse(response, json -> readNames(json, "roles", "role"));
         invocation.terminal().println("User: " + name);
-        invocation.terminal().println("Roles: " + ByteStrings.encodeUtf8(String.join(" ", roles)));
+        invocation
+                .terminal()
+                .println("Roles: " + Latin1Strings.encodeUtf8(String.join(" ", roles)));
     }
 
     private static void changeRoles(Invocation invocation, String action) {
@@ -219,7 +221,7 @@ final class V2AuthCommands {
                                                                 .forEach(path ->
                                                                         paths.add(
                                                                                 "\t"
-                                                                                        + ByteStrings
+                                                                                        + Latin1Strings
                                                                                                 .encodeUtf8(
                                                                                                         path))))));
         return paths;
@@ -274,7 +276,7 @@ final class V2AuthCommands {
         V2Response response = send(context, V2Request.get(AUTH_PATH + entityType + "s"));
         for (String name :
                 parseResponse(response, json -> readNames(json, entityType + "s", entityType))) {
-            invocation.terminal().println(ByteStrings.encodeUtf8(name));
+            invocation.terminal().println(Latin1Strings.encodeUtf8(name));
         }
     }
 
@@ -339,7 +341,7 @@ final class V2AuthCommands {
                         List<String> message = new ArrayList<>();
                         readField(json, "message", () -> message.add(json.string()));
                         return new V2Exception(
-                                Stage.RECEIVED, ByteStrings.encodeUtf8(String.join("", message)));
+                                Stage.RECEIVED, Latin1Strings.encodeUtf8(String.join("", message)));
                     });
         } catch (V2Exception notJson) {
             return notJson;
@@ -396,7 +398,7 @@ final class V2AuthCommands {
     }
 
     private static String decodeUtf8(String bytes) {
-        return ByteStrings.decodeUtf8(bytes);
+        return Latin1Strings.decodeUtf8(bytes);
     }
 
     private static ExitException error(String message) {

@@ -2,9 +2,9 @@ package io.quorate.etcdctl.v2;
 
 import io.grpc.Deadline;
 import io.quorate.api.client.connection.ClientTlsConfig;
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.v2.HttpExchange.V2Response;
 import io.quorate.etcdctl.v2.V2Exception.Stage;
@@ -189,7 +189,7 @@ final class V2Client {
      */
     static <T> T parseBody(V2Response response, BodyParser<T> parser) throws V2Exception {
         try {
-            JsonReader json = new JsonReader(ByteStrings.decodeUtf8(response.body()));
+            JsonReader json = new JsonReader(Latin1Strings.decodeUtf8(response.body()));
             T value = parser.parseBody(json);
             json.end();
             return value;

@@ -1,10 +1,10 @@
 package io.quorate.etcdctl.v2;
 
 import io.quorate.api.client.connection.ClientTlsConfig;
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
@@ -180,7 +180,8 @@ final class V2Context {
         if (user.isEmpty()) return "";
         String userAndPassword =
                 user.contains(":") ? user : user + ":" + readPassword("Password: ");
-        return "Basic " + Base64.getEncoder().encodeToString(ByteStrings.toArray(userAndPassword));
+        return "Basic "
+                + Base64.getEncoder().encodeToString(Latin1Strings.toArray(userAndPassword));
     }
 
     /** Prompts for a password. */
@@ -220,7 +221,7 @@ final class V2Context {
 
     private static Optional<Path> requireReadableFile(String name) {
         if (name.isEmpty()) return Optional.empty();
-        Path path = Path.of(ByteStrings.decodeUtf8(name));
+        Path path = Path.of(Latin1Strings.decodeUtf8(name));
         if (Files.isReadable(path)) return Optional.of(path);
         String reason = Files.exists(path) ? "permission denied" : "no such file or directory";
         throw new ExitException(ERROR, "open " + name + ": " + reason);

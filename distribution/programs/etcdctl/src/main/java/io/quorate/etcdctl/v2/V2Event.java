@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.etcdctl.v2.HttpExchange.V2Response;
 import io.quorate.etcdctl.v2.V2Exception.Stage;
 
@@ -44,7 +44,7 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
     static V2Event fromResponse(V2Response response) throws V2Exception {
         if (response.status() != OK && response.status() != CREATED) {
             String error = V2Client.parseBody(response, V2Event::readError);
-            throw new V2Exception(Stage.RECEIVED, ByteStrings.encodeUtf8(error));
+            throw new V2Exception(Stage.RECEIVED, Latin1Strings.encodeUtf8(error));
         }
         String index = response.headers().getOrDefault("x-etcd-index", "0");
         return V2Client.parseBody(response, json -> readEvent(json, index));
@@ -97,9 +97,9 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
         long ttl = 0;
         for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
             switch (json.name()) {
-                case "key" -> key = ByteStrings.encodeUtf8(json.string());
+                case "key" -> key = Latin1Strings.encodeUtf8(json.string());
                 case "dir" -> directory = json.literal().equals("true");
-                case "value" -> value = ByteStrings.encodeUtf8(json.string());
+                case "value" -> value = Latin1Strings.encodeUtf8(json.string());
                 case "createdIndex" -> createdIndex = Long.parseLong(json.literal());
                 case "modifiedIndex" -> modifiedIndex = Long.parseLong(json.literal());
                 case "expiration" -> expiration = json.string();
@@ -128,13 +128,13 @@ record V2Event(String action, Node node, Optional<Node> previousNode, String ind
         json.name("prevNode");
         previousNode.ifPresentOrElse(
                 previousState -> writeNode(json, previousState), json::nullValue);
-        return ByteStrings.encodeUtf8(json.endObject().toString());
+        return Latin1Strings.encodeUtf8(json.endObject().toString());
     }
 
     private static void writeNode(JsonWriter json, Node node) {
-        json.beginObject().name("key").value(ByteStrings.decodeUtf8(node.key()));
+        json.beginObject().name("key").value(Latin1Strings.decodeUtf8(node.key()));
         if (node.directory()) json.name("dir").value(true);
-        json.name("value").value(ByteStrings.decodeUtf8(node.value())).name("nodes").nullValue();
+        json.name("value").value(Latin1Strings.decodeUtf8(node.value())).name("nodes").nullValue();
         json.name("createdIndex").value(node.createdIndex());
         json.name("modifiedIndex").value(node.modifiedIndex());
         if (!node.expiration().isEmpty()) json.name("expiration").value(node.expiration());

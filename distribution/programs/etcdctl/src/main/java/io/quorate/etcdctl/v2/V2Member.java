@@ -1,7 +1,7 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.etcdctl.v2.HttpExchange.V2Response;
 import io.quorate.etcdctl.v2.V2Exception.Stage;
 
@@ -61,7 +61,7 @@ record V2Member(String id, String name, List<String> peerUrls, List<String> clie
         for (boolean hasNext = json.beginObject(); hasNext; hasNext = json.moreFields()) {
             switch (json.name()) {
                 case "id" -> id = json.string();
-                case "name" -> name = ByteStrings.encodeUtf8(json.string());
+                case "name" -> name = Latin1Strings.encodeUtf8(json.string());
                 case "peerURLs" -> peerUrls = V2Client.readStrings(json);
                 case "clientURLs" -> clientUrls = V2Client.readStrings(json);
                 default -> json.skip();

@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.terminal.ExitException;
@@ -191,7 +191,7 @@ final class V2MemberCommands {
         peerUrls.stream()
                 .map(String::strip)
                 .sorted()
-                .map(ByteStrings::decodeUtf8)
+                .map(Latin1Strings::decodeUtf8)
                 .forEach(json::value);
         return json.endArray().endObject().toString();
     }

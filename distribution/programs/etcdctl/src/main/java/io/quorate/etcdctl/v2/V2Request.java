@@ -1,6 +1,6 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,7 +29,7 @@ record V2Request(
     }
 
     static V2Request json(String method, String path, String body) {
-        return new V2Request(method, path, JSON_CONTENT_TYPE, ByteStrings.encodeUtf8(body), true);
+        return new V2Request(method, path, JSON_CONTENT_TYPE, Latin1Strings.encodeUtf8(body), true);
     }
 
     static V2Request form(String method, String path, Parameters parameters, boolean atMostOnce) {

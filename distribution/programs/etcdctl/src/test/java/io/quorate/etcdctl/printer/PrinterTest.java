@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.AlarmType;
@@ -51,7 +51,7 @@ final class PrinterTest {
         Terminal terminal = new Terminal(new ByteArrayInputStream(new byte[0]), out, out);
         action.accept(Printer.of(format, hex, terminal));
         terminal.flush();
-        return ByteStrings.of(out.toByteArray());
+        return Latin1Strings.of(out.toByteArray());
     }
 
     private static KeyValue keyValue(String key, String value) {
@@ -142,7 +142,7 @@ final class PrinterTest {
                 "{" + header + ",\"leases\":[]}\n",
                 captureOutput("json", false, printer -> printer.leases(noLeases)));
         assertEquals(
-                ByteStrings.of(HEADER.toByteArray()),
+                Latin1Strings.of(HEADER.toByteArray()),
                 captureOutput("protobuf", false, printer -> printer.grant(grantResponse)));
     }
 
@@ -334,7 +334,7 @@ final class PrinterTest {
         }
         var putResponse = PutResponse.newBuilder().setHeader(HEADER).build();
         assertEquals(
-                ByteStrings.of(putResponse.toByteArray()),
+                Latin1Strings.of(putResponse.toByteArray()),
                 captureOutput("protobuf", false, printer -> printer.put(putResponse)));
     }
 }

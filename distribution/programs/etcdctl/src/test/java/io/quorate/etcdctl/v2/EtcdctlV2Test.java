@@ -5,7 +5,7 @@ import static io.quorate.etcdctl.v2.FakeMember.okResponse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.terminal.Terminal;
 
 import org.junit.jupiter.api.Tag;
@@ -36,11 +36,11 @@ final class EtcdctlV2Test {
     }
 
     private String out() {
-        return ByteStrings.decodeUtf8(ByteStrings.of(out.toByteArray()));
+        return Latin1Strings.decodeUtf8(Latin1Strings.of(out.toByteArray()));
     }
 
     private String err() {
-        return ByteStrings.decodeUtf8(ByteStrings.of(err.toByteArray()));
+        return Latin1Strings.decodeUtf8(Latin1Strings.of(err.toByteArray()));
     }
 
     @ParameterizedTest

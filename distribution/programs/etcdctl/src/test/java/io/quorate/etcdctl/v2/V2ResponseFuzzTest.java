@@ -1,6 +1,6 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.fuzz.FuzzTarget;
 
 import java.util.List;
@@ -17,7 +17,7 @@ class V2ResponseFuzzTest {
         if (input.length == 0) return;
         int status = input[0] == 'e' ? 404 : 200;
         var response =
-                new HttpExchange.V2Response(status, Map.of(), ByteStrings.of(input).substring(1));
+                new HttpExchange.V2Response(status, Map.of(), Latin1Strings.of(input).substring(1));
         if (input[0] == 'm') V2Client.parseBody(response, V2Member::read);
         else V2Event.fromResponse(response).toJson();
     }

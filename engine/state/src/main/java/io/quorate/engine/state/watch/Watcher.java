@@ -42,8 +42,8 @@ final class Watcher {
     long nextRevision;
 
     /**
-     * The stream's drain count when this watcher became unsynced; see {@link
-     * WatchStream#canReadHistory}.
+     * How many times the consumer had emptied the stream's queue when this watcher became unsynced;
+     * see {@link WatchStream#canReadHistory}.
      */
     long unsyncedAtDrainCount;
 

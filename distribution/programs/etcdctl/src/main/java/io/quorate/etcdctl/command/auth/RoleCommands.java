@@ -2,7 +2,7 @@ package io.quorate.etcdctl.command.auth;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
 import io.quorate.api.proto.AuthRoleDeleteRequest;
@@ -79,7 +79,7 @@ public final class RoleCommands {
                             client.write(
                                     AuthGrpc.getRoleAddMethod(),
                                     AuthRoleAddRequest.newBuilder()
-                                            .setName(ByteStrings.decodeUtf8(role))
+                                            .setName(Latin1Strings.decodeUtf8(role))
                                             .build()));
         }
     }
@@ -94,7 +94,7 @@ public final class RoleCommands {
                             client.write(
                                     AuthGrpc.getRoleDeleteMethod(),
                                     AuthRoleDeleteRequest.newBuilder()
-                                            .setRole(ByteStrings.decodeUtf8(role))
+                                            .setRole(Latin1Strings.decodeUtf8(role))
                                             .build()));
         }
     }
@@ -109,7 +109,7 @@ public final class RoleCommands {
                             client.read(
                                     AuthGrpc.getRoleGetMethod(),
                                     AuthRoleGetRequest.newBuilder()
-                                            .setRole(ByteStrings.decodeUtf8(role))
+                                            .setRole(Latin1Strings.decodeUtf8(role))
                                             .build()));
         }
     }
@@ -152,7 +152,7 @@ public final class RoleCommands {
         KeyRange range = parseRange(args.subList(2, args.size()), invocation.flags());
         AuthRoleGrantPermissionRequest request =
                 AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName(ByteStrings.decodeUtf8(args.getFirst()))
+                        .setName(Latin1Strings.decodeUtf8(args.getFirst()))
                         .setPerm(
                                 Permission.newBuilder()
                                         .setPermType(type)
@@ -178,7 +178,7 @@ public final class RoleCommands {
         KeyRange range = parseRange(args.subList(1, args.size()), invocation.flags());
         AuthRoleRevokePermissionRequest request =
                 AuthRoleRevokePermissionRequest.newBuilder()
-                        .setRole(ByteStrings.decodeUtf8(args.getFirst()))
+                        .setRole(Latin1Strings.decodeUtf8(args.getFirst()))
                         .setKey(range.key())
                         .setRangeEnd(range.end())
                         .build();

@@ -1,6 +1,6 @@
 package io.quorate.etcdctl.command.auth;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleGetRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
@@ -78,7 +78,7 @@ public final class UserCommands {
     }
 
     private static String decodeUtf8(String bytes) {
-        return ByteStrings.decodeUtf8(bytes);
+        return Latin1Strings.decodeUtf8(bytes);
     }
 
     // ---- passwords
@@ -199,7 +199,7 @@ public final class UserCommands {
             context.terminal().println("");
             context.printer()
                     .roleGet(
-                            ByteStrings.encodeUtf8(role),
+                            Latin1Strings.encodeUtf8(role),
                             client.read(
                                     AuthGrpc.getRoleGetMethod(),
                                     AuthRoleGetRequest.newBuilder().setRole(role).build()));

@@ -5,9 +5,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.HttpUrl;
 import io.quorate.api.http.client.Request;
@@ -447,7 +447,7 @@ public final class CheckCommands {
             context.terminal()
                     .println(
                             "fetch error: "
-                                    + ByteStrings.encodeUtf8(String.valueOf(e.getMessage())));
+                                    + Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
         }
         context.terminal()
                 .println(
@@ -462,7 +462,7 @@ public final class CheckCommands {
     private static Optional<Double> fetchResidentMemory(CommandContext context, String endpoint)
             throws IOException {
         String baseUrl = endpoint.contains("://") ? endpoint : "http://" + endpoint;
-        HttpUrl url = HttpUrl.parse(ByteStrings.decodeUtf8(baseUrl));
+        HttpUrl url = HttpUrl.parse(Latin1Strings.decodeUtf8(baseUrl));
         TlsLayer tls =
                 context.config()
                         .tls()

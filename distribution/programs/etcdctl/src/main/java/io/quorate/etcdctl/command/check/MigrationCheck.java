@@ -2,7 +2,7 @@ package io.quorate.etcdctl.command.check;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.EtcdRelease;
@@ -248,6 +248,6 @@ final class MigrationCheck {
     }
 
     private void println(String line) {
-        context.terminal().println(ByteStrings.encodeUtf8(line));
+        context.terminal().println(Latin1Strings.encodeUtf8(line));
     }
 }

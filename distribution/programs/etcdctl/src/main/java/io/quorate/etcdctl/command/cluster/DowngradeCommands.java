@@ -1,6 +1,6 @@
 package io.quorate.etcdctl.command.cluster;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.DowngradeRequest;
 import io.quorate.api.proto.DowngradeRequest.DowngradeAction;
 import io.quorate.api.proto.MaintenanceGrpc;
@@ -60,7 +60,7 @@ public final class DowngradeCommands {
         DowngradeRequest request =
                 DowngradeRequest.newBuilder()
                         .setAction(action)
-                        .setVersion(ByteStrings.decodeUtf8(version))
+                        .setVersion(Latin1Strings.decodeUtf8(version))
                         .build();
         try (EtcdctlClient client = context.connect()) {
             context.printer()

@@ -1,7 +1,7 @@
 package io.quorate.etcdctl.command.cluster;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.ClusterGrpc;
@@ -94,7 +94,7 @@ public final class EndpointCommands {
             for (Member member :
                     client.read(ClusterGrpc.getMemberListMethod(), request).getMembersList()) {
                 member.getClientURLsList()
-                        .forEach(url -> endpoints.add(ByteStrings.encodeUtf8(url)));
+                        .forEach(url -> endpoints.add(Latin1Strings.encodeUtf8(url)));
             }
             return endpoints;
         } catch (RpcException e) {

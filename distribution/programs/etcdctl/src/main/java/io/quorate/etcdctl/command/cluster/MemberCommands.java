@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.command.cluster;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberAddRequest;
@@ -91,7 +91,7 @@ public final class MemberCommands {
         PeerUrls.validate(urls);
         MemberAddRequest request =
                 MemberAddRequest.newBuilder()
-                        .addAllPeerURLs(urls.stream().map(ByteStrings::decodeUtf8).toList())
+                        .addAllPeerURLs(urls.stream().map(Latin1Strings::decodeUtf8).toList())
                         .setIsLearner(invocation.flags().getBoolean("learner"))
                         .build();
         MemberAddResponse response;
@@ -129,9 +129,9 @@ public final class MemberCommands {
             boolean isNewMember = member.getID() == response.getMember().getID();
             for (String url : member.getPeerURLsList()) {
                 initialCluster.add(
-                        (isNewMember ? name : ByteStrings.encodeUtf8(member.getName()))
+                        (isNewMember ? name : Latin1Strings.encodeUtf8(member.getName()))
                                 + "="
-                                + ByteStrings.encodeUtf8(url));
+                                + Latin1Strings.encodeUtf8(url));
             }
         }
         terminal.println("");
@@ -174,7 +174,7 @@ public final class MemberCommands {
         MemberUpdateRequest request =
                 MemberUpdateRequest.newBuilder()
                         .setID(id)
-                        .addAllPeerURLs(urls.stream().map(ByteStrings::decodeUtf8).toList())
+                        .addAllPeerURLs(urls.stream().map(Latin1Strings::decodeUtf8).toList())
                         .build();
         try (EtcdctlClient client = context.connect()) {
             context.printer()

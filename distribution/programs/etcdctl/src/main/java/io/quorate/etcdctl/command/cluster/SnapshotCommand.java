@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.ResponseStream;
 import io.quorate.api.common.ByteSizes;
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
@@ -76,8 +76,8 @@ public final class SnapshotCommand {
 
     private SnapshotCommand(CommandContext context, String name) {
         this.context = context;
-        this.file = Path.of(ByteStrings.decodeUtf8(name));
-        this.partFile = Path.of(ByteStrings.decodeUtf8(name) + ".part");
+        this.file = Path.of(Latin1Strings.decodeUtf8(name));
+        this.partFile = Path.of(Latin1Strings.decodeUtf8(name) + ".part");
         try {
             this.digest = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
@@ -120,7 +120,7 @@ public final class SnapshotCommand {
         if (!command.serverVersion.isEmpty()) {
             invocation
                     .terminal()
-                    .println("Server version " + ByteStrings.encodeUtf8(command.serverVersion));
+                    .println("Server version " + Latin1Strings.encodeUtf8(command.serverVersion));
         }
     }
 
@@ -147,11 +147,11 @@ public final class SnapshotCommand {
             DurableFiles.publish(partFile, file);
         } catch (IOException e) {
             throw snapshotError(
-                    "could not write snapshot: " + ByteStrings.encodeUtf8(String.valueOf(e)));
+                    "could not write snapshot: " + Latin1Strings.encodeUtf8(String.valueOf(e)));
         } finally {
             deletePartFile();
         }
-        log(newLogLine("saved").with("path", ByteStrings.encodeUtf8(file.toString())));
+        log(newLogLine("saved").with("path", Latin1Strings.encodeUtf8(file.toString())));
     }
 
     private void deletePartFile() {
@@ -165,7 +165,7 @@ public final class SnapshotCommand {
                                     "",
                                     "snapshot/SnapshotCommand.java",
                                     "Failed to cleanup .part file")
-                            .with("error", ByteStrings.encodeUtf8(String.valueOf(e))));
+                            .with("error", Latin1Strings.encodeUtf8(String.valueOf(e))));
         }
     }
 
@@ -176,7 +176,7 @@ public final class SnapshotCommand {
         try (FileChannel channel = openPartFile()) {
             log(
                     newLogLine("created temporary db file")
-                            .with("path", ByteStrings.encodeUtf8(partFile.toString())));
+                            .with("path", Latin1Strings.encodeUtf8(partFile.toString())));
             long start = System.nanoTime();
             try (ResponseStream<SnapshotResponse> chunks =
                     client.stream(
@@ -195,7 +195,7 @@ public final class SnapshotCommand {
                                     "took",
                                     GoFormat.formatDuration(
                                             Duration.ofNanos(System.nanoTime() - start)))
-                            .with("etcd-version", ByteStrings.encodeUtf8(serverVersion)));
+                            .with("etcd-version", Latin1Strings.encodeUtf8(serverVersion)));
         }
     }
 
@@ -211,11 +211,11 @@ public final class SnapshotCommand {
                             StandardOpenOption.TRUNCATE_EXISTING),
                     ownerOnly);
         } catch (IOException e) {
-            String name = ByteStrings.encodeUtf8(partFile.toString());
+            String name = Latin1Strings.encodeUtf8(partFile.toString());
             String reason =
                     e instanceof NoSuchFileException
                             ? "no such file or directory"
-                            : ByteStrings.encodeUtf8(String.valueOf(e.getMessage()));
+                            : Latin1Strings.encodeUtf8(String.valueOf(e.getMessage()));
             throw snapshotError("could not open " + name + " (open " + name + ": " + reason + ")");
         }
     }

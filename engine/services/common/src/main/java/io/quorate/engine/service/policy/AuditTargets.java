@@ -1,7 +1,7 @@
 package io.quorate.engine.service.policy;
 
-import io.quorate.api.common.ByteStrings;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.spi.audit.AuditRecord.Target;
 
 import java.util.ArrayList;
@@ -60,9 +60,9 @@ public final class AuditTargets {
     private static String escape(byte[] key) {
         if (key.length == 0) return "";
         boolean truncated = key.length > MAX_KEY_BYTES;
-        String bytes = ByteStrings.of(truncated ? Arrays.copyOf(key, MAX_KEY_BYTES) : key);
+        String bytes = Latin1Strings.of(truncated ? Arrays.copyOf(key, MAX_KEY_BYTES) : key);
         String quoted = GoFormat.quote(bytes);
-        return ByteStrings.decodeUtf8(quoted.substring(1, quoted.length() - 1))
+        return Latin1Strings.decodeUtf8(quoted.substring(1, quoted.length() - 1))
                 + (truncated ? "..." : "");
     }
 

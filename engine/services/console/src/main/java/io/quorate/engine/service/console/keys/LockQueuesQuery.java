@@ -1,6 +1,6 @@
 package io.quorate.engine.service.console.keys;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
@@ -59,7 +59,7 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
                 if (queues.size() == MAX_QUEUES || !budget.tryStep()) {
                     return new QueueList(List.copyOf(queues.values()), false);
                 }
-                if (!ByteStrings.of(key).endsWith("/" + id)) continue;
+                if (!Latin1Strings.of(key).endsWith("/" + id)) continue;
                 byte[] prefix = Arrays.copyOf(key, key.length - id.length());
                 if (queues.containsKey(prefix)) continue;
                 scanQueue(prefix, keys, budget).ifPresent(queue -> queues.put(prefix, queue));

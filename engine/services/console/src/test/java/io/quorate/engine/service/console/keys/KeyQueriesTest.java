@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.service.console.query.ConsoleUser;
@@ -56,8 +56,8 @@ class KeyQueriesTest {
     private void put(String key, String value, long lease) {
         apply(
                 new Command.Put(
-                        ByteStrings.toArray(key),
-                        ByteStrings.toArray(value),
+                        Latin1Strings.toArray(key),
+                        Latin1Strings.toArray(value),
                         lease,
                         false,
                         false,
@@ -66,7 +66,7 @@ class KeyQueriesTest {
     }
 
     private void delete(String key) {
-        apply(new Command.DeleteRange(ByteStrings.toArray(key), EMPTY, false));
+        apply(new Command.DeleteRange(Latin1Strings.toArray(key), EMPTY, false));
         model.remove(key);
     }
 
@@ -84,8 +84,8 @@ class KeyQueriesTest {
             var permission =
                     new Permission(
                             Permission.READ,
-                            ByteStrings.toArray(ranges[i]),
-                            ByteStrings.toArray(ranges[i + 1]));
+                            Latin1Strings.toArray(ranges[i]),
+                            Latin1Strings.toArray(ranges[i + 1]));
             apply(new AuthCommand.RoleGrantPermission("alice", Optional.of(permission)));
         }
         apply(new AuthCommand.Enable());
@@ -97,7 +97,7 @@ class KeyQueriesTest {
         for (int i = 0; i < arguments.length; i += 2) {
             fields.put(
                     arguments[i],
-                    Base64.getEncoder().encodeToString(ByteStrings.toArray(arguments[i + 1])));
+                    Base64.getEncoder().encodeToString(Latin1Strings.toArray(arguments[i + 1])));
         }
         AtomicLong clock = new AtomicLong();
         var throttle = new QueryThrottle(() -> clock.addAndGet(tickNanos), clock::addAndGet);
@@ -113,9 +113,9 @@ class KeyQueriesTest {
         for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
                     new ChildrenQuery(state)
-                            .execute(context("key", prefix, "from", ByteStrings.of(next.get())));
+                            .execute(context("key", prefix, "from", Latin1Strings.of(next.get())));
             for (ChildrenQuery.Child child : page.rows()) {
-                String key = ByteStrings.of(child.key());
+                String key = Latin1Strings.of(child.key());
                 List<String> descendants =
                         child.directory() ? listKeysRecursively(key) : List.of(key);
                 assertEquals(descendants.size(), child.keys(), key);
@@ -131,10 +131,10 @@ class KeyQueriesTest {
         for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
                     new SearchQuery(state)
-                            .execute(context("text", text, "from", ByteStrings.of(next.get())));
+                            .execute(context("text", text, "from", Latin1Strings.of(next.get())));
             assertEquals(model.size(), page.total());
             for (SearchQuery.Hit hit : page.rows()) {
-                if (!hit.deleted()) keys.add(ByteStrings.of(hit.key()));
+                if (!hit.deleted()) keys.add(Latin1Strings.of(hit.key()));
             }
             next = page.next();
         }
@@ -197,9 +197,9 @@ class KeyQueriesTest {
 
         enableAuthWithReadAccess("readable", "");
         ConsoleUser alice = context().user();
-        byte[] readableKey = ByteStrings.toArray("readable");
+        byte[] readableKey = Latin1Strings.toArray("readable");
         assertTrue(alice.canSeeLease(List.of(readableKey)));
-        assertFalse(alice.canSeeLease(List.of(readableKey, ByteStrings.toArray("other"))));
+        assertFalse(alice.canSeeLease(List.of(readableKey, Latin1Strings.toArray("other"))));
         assertFalse(alice.canSeeLease(List.of()));
     }
 
@@ -227,7 +227,7 @@ class KeyQueriesTest {
         }
         PrefixStats.Entry first =
                 new LargePrefixesQuery(state).execute(context()).rows().getFirst();
-        assertEquals("z/", ByteStrings.of(first.key()));
+        assertEquals("z/", Latin1Strings.of(first.key()));
         assertEquals(3000, first.bytes());
     }
 }

@@ -2,7 +2,7 @@ package io.quorate.engine.service.v2.protocol;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
-import io.quorate.api.common.ByteStrings;
+import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.engine.service.policy.AuditTargets;
@@ -51,7 +51,7 @@ public final class AuditFilter implements ContainerResponseFilter {
         String path = PercentEncoding.decodePathToLatin1(head.path());
         boolean isKeyRequest = path.startsWith(KEYS_PATH + "/");
         AuditTargets targets = new AuditTargets();
-        if (isKeyRequest) targets.addKey(ByteStrings.toArray(path.substring(KEYS_PATH.length())));
+        if (isKeyRequest) targets.addKey(Latin1Strings.toArray(path.substring(KEYS_PATH.length())));
         // Record the user name that failed authentication or authorization.
         if (denied) requestContext.claimedUser().ifPresent(name -> targets.add("user", name));
         Attributes connectionAttributes = head.attributes();
@@ -69,7 +69,7 @@ public final class AuditFilter implements ContainerResponseFilter {
                                 + " "
                                 + (isKeyRequest
                                         ? KEYS_PATH
-                                        : AuditTargets.truncate(ByteStrings.decodeUtf8(path))),
+                                        : AuditTargets.truncate(Latin1Strings.decodeUtf8(path))),
                         targets.targets(),
                         targets.omittedCount(),
                         index,

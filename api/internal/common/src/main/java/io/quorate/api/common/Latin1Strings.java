@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
  * command-line tools use them for keys, values, arguments and output. Like Go's strings, they
  * preserve arbitrary bytes from the command line to the server and back, regardless of the locale.
  */
-public final class ByteStrings {
-    private ByteStrings() {}
+public final class Latin1Strings {
+    private Latin1Strings() {}
 
     /** Returns the byte string of the given bytes. */
     public static String of(byte[] bytes) {
