@@ -130,7 +130,7 @@ class LauncherTest {
                         + " options: cannot read /nonexistent",
                 "--feature-gates PriorityRequest=true | feature gate PriorityRequest is not"
                         + " supported by this release yet; remove it or keep its default (false)",
-                "--audit-log-requests some | invalid --audit-log-requests \\\"some\\\"; must be"
+                "--audit-log-calls some | invalid --audit-log-calls \\\"some\\\"; must be"
                         + " writes or all",
                 "--audit-setting acme.a=b | --audit-setting refers to the audit plugin"
                         + " \\\"acme\\\", but --audit-plugin is \\\"\\\"",

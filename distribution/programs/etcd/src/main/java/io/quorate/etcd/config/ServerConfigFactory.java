@@ -496,10 +496,10 @@ public final class ServerConfigFactory {
     }
 
     private Audit buildAuditConfig() {
-        String mode = values.string("audit-log-requests");
+        String mode = values.string("audit-log-calls");
         if (!mode.equals("writes") && !mode.equals("all")) {
             throw new ConfigException(
-                    "invalid --audit-log-requests \"" + mode + "\"; must be writes or all");
+                    "invalid --audit-log-calls \"" + mode + "\"; must be writes or all");
         }
         String plugin = values.string("audit-plugin");
         return new Audit(

@@ -22,7 +22,7 @@ final class PolicyFlags {
                                     + " and each denied request.",
                             "Empty disables the audit log file."),
                     ServerFlag.of(
-                            "audit-log-requests",
+                            "audit-log-calls",
                             Section.POLICY,
                             Type.STRING,
                             "writes",
