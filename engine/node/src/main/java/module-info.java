@@ -16,7 +16,7 @@ module io.quorate.engine.node {
     requires transitive io.quorate.spi.transport;
     requires transitive io.quorate.api.http.client;
     requires io.quorate.api.proto;
-    requires io.quorate.api.common;
+    requires transitive io.quorate.api.common;
 
     exports io.quorate.engine.node;
     exports io.quorate.engine.node.apply;

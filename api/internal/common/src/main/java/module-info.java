@@ -1,8 +1,8 @@
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Utilities shared by all modules: URLs, Go-compatible value formats, JSON and durable file
- * operations.
+ * Utilities shared by all modules: URLs, Go-compatible value formats, JSON, memory accounting and
+ * durable file operations.
  */
 @NullMarked
 module io.quorate.api.common {
@@ -10,4 +10,5 @@ module io.quorate.api.common {
     requires tools.jackson.core;
 
     exports io.quorate.api.common;
+    exports io.quorate.api.common.memory;
 }

@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
@@ -412,6 +413,11 @@ public final class Node implements AutoCloseable {
     /** Returns the state machine for reading. Only this node may modify it. */
     public StateMachine state() {
         return components.state;
+    }
+
+    /** Returns the member's memory budget. */
+    public MemoryBudget memory() {
+        return config.memory();
     }
 
     /**

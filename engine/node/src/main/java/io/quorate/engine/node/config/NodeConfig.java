@@ -1,5 +1,6 @@
 package io.quorate.engine.node.config;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.auth.TokenConfig;
 
 import java.time.Duration;
@@ -28,6 +29,7 @@ import java.util.Map;
  *     change does not reset it
  * @param maintenance the quota, compaction and corruption check settings
  * @param tokens the kind of token issued to authenticated users
+ * @param memory the memory budget, which the node shares with the member's services
  */
 public record NodeConfig(
         String name,
@@ -45,7 +47,8 @@ public record NodeConfig(
         boolean preVote,
         boolean leaseCheckpoint,
         MaintenanceConfig maintenance,
-        TokenConfig tokens) {
+        TokenConfig tokens,
+        MemoryBudget memory) {
     public static final long DEFAULT_SNAPSHOT_COUNT = 10_000;
     public static final long DEFAULT_CHECKPOINT_BYTES = 32L << 20;
     public static final long DEFAULT_CATCH_UP_ENTRIES = 5_000;
@@ -96,20 +99,27 @@ public record NodeConfig(
                 preVote,
                 leaseCheckpoint,
                 MaintenanceConfig.DEFAULT,
-                TokenConfig.DEFAULT);
+                TokenConfig.DEFAULT,
+                MemoryBudget.ofMaxHeap());
     }
 
     /** Returns a copy with other maintenance settings. */
     public NodeConfig with(MaintenanceConfig other) {
-        return with(other, tokens);
+        return with(other, tokens, memory);
     }
 
     /** Returns a copy with another token kind. */
     public NodeConfig with(TokenConfig other) {
-        return with(maintenance, other);
+        return with(maintenance, other, memory);
     }
 
-    private NodeConfig with(MaintenanceConfig newMaintenance, TokenConfig newTokens) {
+    /** Returns a copy with another memory budget. */
+    public NodeConfig with(MemoryBudget other) {
+        return with(maintenance, tokens, other);
+    }
+
+    private NodeConfig with(
+            MaintenanceConfig newMaintenance, TokenConfig newTokens, MemoryBudget newMemory) {
         return new NodeConfig(
                 name,
                 clientUrls,
@@ -126,7 +136,8 @@ public record NodeConfig(
                 preVote,
                 leaseCheckpoint,
                 newMaintenance,
-                newTokens);
+                newTokens,
+                newMemory);
     }
 
     /** Returns the minimum time without a leader after which a member campaigns. */

@@ -4,6 +4,7 @@ import dagger.Module;
 import dagger.Provides;
 
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
@@ -77,7 +78,13 @@ final class NodeModule {
     }
 
     @Provides
-    static NodeConfig nodeConfig(ServerConfig config, Bootstrap bootstrap) {
+    @Singleton
+    static MemoryBudget memory() {
+        return MemoryBudget.ofMaxHeap();
+    }
+
+    @Provides
+    static NodeConfig nodeConfig(ServerConfig config, Bootstrap bootstrap, MemoryBudget memory) {
         InitialMembership membership = bootstrap.membership();
         ServerConfig.Raft raft = config.raft();
         List<String> advertisedPeerUrls = MemberUrl.toStrings(config.addresses().advertisePeer());
@@ -99,7 +106,8 @@ final class NodeModule {
                 raft.preVote(),
                 raft.leaseCheckpoint(),
                 config.maintenance(),
-                config.auth().tokens());
+                config.auth().tokens(),
+                memory);
     }
 
     @Provides

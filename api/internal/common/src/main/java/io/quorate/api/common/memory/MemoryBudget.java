@@ -1,0 +1,96 @@
+package io.quorate.api.common.memory;
+
+import java.util.List;
+
+/**
+ * Divides a member's heap into shares. The shares add up to about three quarters of the heap; the
+ * rest is headroom for the garbage collector. Thread-safe.
+ *
+ * <p>To avoid deadlock, a request acquires from the pools in this order: connections, requests,
+ * raft, responses.
+ */
+public final class MemoryBudget {
+
+    private static final int STATE_PERCENT = 30;
+    private static final int STORAGE_PERCENT = 10;
+    private static final int CONNECTIONS_PERCENT = 22;
+    private static final int REQUESTS_PERCENT = 5;
+    private static final int RAFT_PERCENT = 6;
+    private static final int RESPONSES_PERCENT = 4;
+
+    private final long heapBytes;
+    private final MemoryPool connections;
+    private final MemoryPool requests;
+    private final MemoryPool raft;
+    private final MemoryPool responses;
+
+    private MemoryBudget(long heapBytes) {
+        this.heapBytes = heapBytes;
+        connections = new MemoryPool("connections", share(CONNECTIONS_PERCENT));
+        requests = new MemoryPool("requests", share(REQUESTS_PERCENT));
+        raft = new MemoryPool("raft", share(RAFT_PERCENT));
+        responses = new MemoryPool("responses", share(RESPONSES_PERCENT));
+    }
+
+    /**
+     * Returns a new budget with empty pools.
+     *
+     * @param heapBytes the heap that the member may use; at least 100
+     */
+    public static MemoryBudget ofHeap(long heapBytes) {
+        return new MemoryBudget(heapBytes);
+    }
+
+    /** Returns a new budget for this JVM's maximum heap. */
+    public static MemoryBudget ofMaxHeap() {
+        return ofHeap(Runtime.getRuntime().maxMemory());
+    }
+
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    /**
+     * Returns the share of the replicated state: the key index, leases, users and the v2 store. It
+     * is not a pool, because a committed entry must be applied regardless of this member's memory.
+     */
+    public long stateBytes() {
+        return share(STATE_PERCENT);
+    }
+
+    /** Returns the share of the storage plugins, for the Raft log and the state store together. */
+    public long storageBytes() {
+        return share(STORAGE_PERCENT);
+    }
+
+    /** Returns the pool for connections, streams and watcher registrations. */
+    public MemoryPool connections() {
+        return connections;
+    }
+
+    /**
+     * Returns the pool for request bodies, from their first byte until the response is complete.
+     */
+    public MemoryPool requests() {
+        return requests;
+    }
+
+    /** Returns the pool for pending proposals, unapplied entries and messages to peers. */
+    public MemoryPool raft() {
+        return raft;
+    }
+
+    /** Returns the pool for response chunks, sort buffers and undelivered watch events. */
+    public MemoryPool responses() {
+        return responses;
+    }
+
+    /** Returns all pools, in acquisition order. */
+    public List<MemoryPool> pools() {
+        return List.of(connections, requests, raft, responses);
+    }
+
+    private long share(int percent) {
+        return heapBytes / 100 * percent;
+    }
+}

@@ -1,0 +1,175 @@
+package io.quorate.api.common.memory;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * A counting semaphore of bytes. It allocates nothing; callers reserve what they are about to
+ * allocate, and release the same amount afterwards. Thread-safe.
+ *
+ * <p>Waiting reservations are granted in FIFO order. A reservation that exceeds the capacity is
+ * granted when the pool is otherwise empty, so that it cannot wait forever.
+ */
+public final class MemoryPool {
+
+    private final String name;
+    private final long capacityBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final LongAdder rejections = new LongAdder();
+
+    /** In arrival order. Guarded by itself. */
+    private final Set<Waiter> waiters = new LinkedHashSet<>();
+
+    private volatile int waiterCount;
+
+    /**
+     * Creates an empty pool.
+     *
+     * @param name the name in metrics and error messages
+     * @param capacityBytes at least 1
+     */
+    public MemoryPool(String name, long capacityBytes) {
+        if (capacityBytes < 1) {
+            throw new IllegalArgumentException(
+                    "capacityBytes must be at least 1, but is " + capacityBytes);
+        }
+        this.name = name;
+        this.capacityBytes = capacityBytes;
+    }
+
+    /** Returns a pool that grants every reservation. */
+    public static MemoryPool unlimited(String name) {
+        return new MemoryPool(name, Long.MAX_VALUE / 2);
+    }
+
+    /** Reserves bytes if they fit and no other reservation is waiting. Never blocks. */
+    public boolean tryAcquire(long bytes) {
+        return waiterCount == 0 && tryAdd(bytes);
+    }
+
+    /**
+     * Reserves bytes as soon as they fit. Never blocks. The caller must limit the number of
+     * reservations that it leaves waiting.
+     *
+     * @return a future that completes on the releasing thread; dependent stages must not block.
+     *     Canceling it withdraws the reservation. If {@code cancel} returns false, the bytes have
+     *     been granted and must be released
+     */
+    public CompletableFuture<Void> acquire(long bytes) {
+        if (tryAcquire(bytes)) return CompletableFuture.completedFuture(null);
+        Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
+        synchronized (waiters) {
+            waiters.add(waiter);
+            waiterCount = waiters.size();
+        }
+        var unused =
+                waiter.future.exceptionally(canceled -> {
+                    withdraw(waiter);
+                    return null;
+                });
+        grantWaiters();
+        return waiter.future;
+    }
+
+    /**
+     * Reserves bytes, blocking until they fit.
+     *
+     * @return false if the timeout expired or the thread was interrupted; nothing is reserved then,
+     *     and the interrupt status is preserved
+     */
+    public boolean acquire(long bytes, Duration timeout) {
+        if (tryAcquire(bytes)) return true;
+        CompletableFuture<Void> reservation = acquire(bytes);
+        try {
+            reservation.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return !reservation.cancel(false);
+        } catch (TimeoutException | ExecutionException e) {
+            return !reservation.cancel(false);
+        }
+    }
+
+    /** Accounts for bytes that cannot be refused, even if they exceed the capacity. */
+    public void forceAcquire(long bytes) {
+        usedBytes.addAndGet(bytes);
+    }
+
+    /** Returns reserved bytes to the pool, and grants the waiting reservations that now fit. */
+    public void release(long bytes) {
+        usedBytes.addAndGet(-bytes);
+        if (waiterCount > 0) grantWaiters();
+    }
+
+    /** Counts a request that was rejected or aborted because this pool was full. */
+    public void recordRejection() {
+        rejections.increment();
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public long capacityBytes() {
+        return capacityBytes;
+    }
+
+    public long usedBytes() {
+        return usedBytes.get();
+    }
+
+    /** Returns the number of reservations that are waiting. */
+    public int waiterCount() {
+        return waiterCount;
+    }
+
+    /** Returns the number of calls to {@link #recordRejection}. */
+    public long rejectionCount() {
+        return rejections.sum();
+    }
+
+    private boolean tryAdd(long bytes) {
+        while (true) {
+            long used = usedBytes.get();
+            if (used > 0 && used + bytes > capacityBytes) return false;
+            if (usedBytes.compareAndSet(used, used + bytes)) return true;
+        }
+    }
+
+    private void withdraw(Waiter waiter) {
+        synchronized (waiters) {
+            waiters.remove(waiter);
+            waiterCount = waiters.size();
+        }
+        grantWaiters();
+    }
+
+    private void grantWaiters() {
+        List<Waiter> granted = new ArrayList<>();
+        synchronized (waiters) {
+            for (Iterator<Waiter> queue = waiters.iterator(); queue.hasNext(); ) {
+                Waiter waiter = queue.next();
+                if (!tryAdd(waiter.bytes)) break;
+                queue.remove();
+                granted.add(waiter);
+            }
+            waiterCount = waiters.size();
+        }
+        for (Waiter waiter : granted) {
+            if (!waiter.future.complete(null)) release(waiter.bytes);
+        }
+    }
+
+    private record Waiter(long bytes, CompletableFuture<Void> future) {}
+}
