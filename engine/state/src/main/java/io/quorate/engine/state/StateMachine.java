@@ -27,6 +27,7 @@ import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.state.mvcc.KvHasher;
 import io.quorate.engine.state.mvcc.ReadTxn;
 import io.quorate.engine.state.mvcc.RecordReader;
+import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.engine.state.mvcc.TxnPlan;
 import io.quorate.engine.state.watch.EventHistory;
@@ -94,6 +95,7 @@ public final class StateMachine implements AutoCloseable {
     private volatile StateComponents components;
     private final PersistentV2Store v2Store;
     private final StateSeqLock seqLock = new StateSeqLock();
+    private final RevisionPins pins = new RevisionPins();
     private final WatchHub watches;
     private volatile IndexSnapshot snapshot;
     private volatile CompatibilityMode compatibilityMode;
@@ -119,6 +121,7 @@ public final class StateMachine implements AutoCloseable {
         this.v2Store = v2Store;
         this.compatibilityMode = CompatibilityMode.load(components.meta());
         publish(store.applied());
+        pins.advance(compactRevision());
         this.watches = new WatchHub(store, history, () -> snapshot, seqLock, dispatcher);
     }
 
@@ -577,10 +580,33 @@ public final class StateMachine implements AutoCloseable {
         return components.compactor().isBehind();
     }
 
+    /** Returns the revisions that unfinished responses have pinned. */
+    public RevisionPins pins() {
+        return pins;
+    }
+
+    /**
+     * Returns whether the pending compaction is waiting for pinned revisions. Apply thread only.
+     */
+    public boolean isCompactionBlocked() {
+        return isCompactionPending() && !pins.tryAdvance(components.compactor().targetRevision());
+    }
+
+    /**
+     * Revokes pins that block the pending compaction. Apply thread only.
+     *
+     * @param idleOnly whether to spare the pins that have been used since the previous call
+     */
+    public void revokeBlockingPins(boolean idleOnly) {
+        long targetRevision = components.compactor().targetRevision();
+        if (idleOnly) pins.revokeIdle(targetRevision);
+        else pins.advance(targetRevision);
+    }
+
     /**
      * Hashes and deletes some records of the running compaction. The deletions are written by the
      * next commit. The time taken is proportional to {@code maxRecords}, regardless of the number
-     * of keys.
+     * of keys. Does nothing while {@link #isCompactionBlocked} is true.
      *
      * @param maxRecords the maximum number of records to process; at least 1
      * @return the report, if this was the last step
@@ -590,6 +616,7 @@ public final class StateMachine implements AutoCloseable {
             throw new IllegalArgumentException(
                     "maxRecords must be at least 1, but is " + maxRecords);
         }
+        if (isCompactionBlocked()) return Optional.empty();
         Optional<CompactionReport> report =
                 components
                         .compactor()
@@ -733,6 +760,7 @@ public final class StateMachine implements AutoCloseable {
      */
     public void installSnapshot(SnapshotInstaller installer) {
         watches.replaceState(() -> {
+            pins.revokeAll();
             installer.commit();
             reload();
         });
@@ -753,6 +781,7 @@ public final class StateMachine implements AutoCloseable {
             }
             committedCompactRevision = -1;
             publish(view.applied());
+            pins.advance(compactRevision());
         }
     }
 

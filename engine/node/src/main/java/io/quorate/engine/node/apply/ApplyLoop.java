@@ -69,6 +69,7 @@ public final class ApplyLoop implements EventLoop {
     private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateMachine state;
     private final EtcdCompatibility compatibility;
+    private final PinTimeout pinTimeout;
     private final PendingProposals proposals;
     private final Checkpointer checkpointer;
     private final ApplyObserver observer;
@@ -125,6 +126,7 @@ public final class ApplyLoop implements EventLoop {
             DiskSpaceMonitor diskMonitor) {
         this.state = state;
         this.compatibility = new EtcdCompatibility(state);
+        this.pinTimeout = new PinTimeout(state);
         this.proposals = proposals;
         this.checkpointer = checkpointer;
         this.observer = observer;
@@ -232,6 +234,10 @@ public final class ApplyLoop implements EventLoop {
 
     private void compactStep() {
         long start = nanoTime.getAsLong();
+        if (pinTimeout.isBlocked(start)) {
+            pauseCompaction(PinTimeout.POLL_NANOS);
+            return;
+        }
         if (!compacting) {
             compacting = true;
             compactionStartNanos = start;

@@ -134,6 +134,11 @@ public final class Compactor {
         return running;
     }
 
+    /** Returns the target revision of the running or most recent scan. */
+    public long targetRevision() {
+        return targetRevision;
+    }
+
     /** Returns whether a later compaction is waiting for the running one. */
     public boolean isBehind() {
         return running && scheduledRevision > targetRevision;
