@@ -562,6 +562,11 @@ public final class StateMachine implements AutoCloseable {
         return snapshot.root().liveKeys;
     }
 
+    /** Returns an estimate of the heap that the replicated state retains, in bytes. Thread-safe. */
+    public long memoryBytes() {
+        return keyCount() * 128;
+    }
+
     /** Returns the compact revision, or -1 before the first compaction. */
     public long compactRevision() {
         return snapshot.compactRevision();

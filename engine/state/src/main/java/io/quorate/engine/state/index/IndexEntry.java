@@ -45,6 +45,7 @@ public sealed class IndexEntry {
     /** The sub revision, or its bitwise complement for a tombstone. */
     private final int encodedSubRevision;
 
+    private int recordBytes;
     private @Nullable IndexEntry older;
     private byte @Nullable [] record;
 
@@ -59,6 +60,7 @@ public sealed class IndexEntry {
         this.encodedSubRevision = encodedSubRevision;
         this.older = older;
         this.record = record;
+        this.recordBytes = record == null ? 0 : record.length;
     }
 
     /** Returns the entry for a put, using the smallest class that can represent it. */
@@ -205,6 +207,17 @@ public sealed class IndexEntry {
         return (byte[]) RECORD.getAcquire(this);
     }
 
+    /** Returns the length of the encoded record, whether or not it is cached. */
+    public int recordBytes() {
+        return recordBytes;
+    }
+
+    /** Sets the record length of an unpublished entry that was created without its record. */
+    public IndexEntry withRecordBytes(int length) {
+        recordBytes = length;
+        return this;
+    }
+
     public void evictRecord() {
         RECORD.setRelease(this, null);
     }
@@ -230,6 +243,20 @@ public sealed class IndexEntry {
     /** Returns the version that is visible at a revision, or null if the key did not exist then. */
     public @Nullable IndexEntry visibleAt(long revision) {
         IndexEntry entry = newestAt(revision);
+        return entry == null || entry.tombstone() ? null : entry;
+    }
+
+    /**
+     * Returns the version that was visible just before the change with the given main and sub
+     * revision, or null if the key did not exist then.
+     */
+    public @Nullable IndexEntry visibleAt(long mainRevision, int subRevision) {
+        IndexEntry entry = newestAt(mainRevision);
+        while (entry != null
+                && entry.mainRevision == mainRevision
+                && entry.subRevision() >= subRevision) {
+            entry = entry.older();
+        }
         return entry == null || entry.tombstone() ? null : entry;
     }
 

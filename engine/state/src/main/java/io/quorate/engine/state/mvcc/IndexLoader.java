@@ -83,17 +83,19 @@ public final class IndexLoader {
         long mainRevision = RevisionKey.mainRevision(revisionKey);
         int subRevision = (int) RevisionKey.subRevision(revisionKey);
         if (RevisionKey.isTombstone(revisionKey)) {
-            return IndexEntry.tombstone(codec.key(), mainRevision, subRevision, null, null);
+            return IndexEntry.tombstone(codec.key(), mainRevision, subRevision, null, null)
+                    .withRecordBytes(length);
         }
         return IndexEntry.put(
-                codec.key(),
-                mainRevision,
-                subRevision,
-                codec.createRevision(),
-                codec.version(),
-                codec.lease(),
-                null,
-                null);
+                        codec.key(),
+                        mainRevision,
+                        subRevision,
+                        codec.createRevision(),
+                        codec.version(),
+                        codec.lease(),
+                        null,
+                        null)
+                .withRecordBytes(length);
     }
 
     private void chainVersions() {
@@ -103,7 +105,9 @@ public final class IndexLoader {
             entries[i] = null; // release the unlinked entry early, because heap usage peaks here
             IndexEntry older = keyCount == 0 ? null : entries[keyCount - 1];
             if (older == null || !Arrays.equals(older.key, entry.key)) entries[keyCount++] = entry;
-            else entries[keyCount - 1] = entry.withOlder(older);
+            else {
+                entries[keyCount - 1] = entry.withOlder(older).withRecordBytes(entry.recordBytes());
+            }
         }
         entryCount = keyCount;
     }

@@ -32,7 +32,7 @@ class IndexMemoryTest {
         IndexEntry first = IndexEntry.put(key, 2, 0, 2, 1, 0, null, null);
         assertEquals(40, shallowSize(first));
         assertEquals(40, shallowSize(IndexEntry.tombstone(key, 3, 0, first, null)));
-        assertEquals(48, shallowSize(IndexEntry.put(key, 3, 0, 2, 2, 0, first, null)));
+        assertEquals(56, shallowSize(IndexEntry.put(key, 3, 0, 2, 2, 0, first, null)));
         assertEquals(64, shallowSize(IndexEntry.put(key, 3, 0, 2, 2, 7, first, null)));
     }
 
