@@ -1,0 +1,110 @@
+# Sizes the JVM so that the peak resident set size (RSS) of the process stays below its memory limit (ADR 30). The heap
+# size cannot be changed after the JVM has started, so this cannot be done in Java. No function starts a process.
+
+limit=
+
+# Lowers $limit, in bytes, to a size such as 512MiB, 512Mi, 512m or 536870912. Ignores 0 and invalid sizes; the server
+# reports the latter.
+lower_limit() {
+  digits=${1%%[!0-9]*}
+  case ${1#"$digits"} in
+    '') bits=0 ;;
+    [kK] | Ki | KiB) bits=10 ;;
+    [mM] | Mi | MiB) bits=20 ;;
+    [gG] | Gi | GiB) bits=30 ;;
+    [tT] | Ti | TiB) bits=40 ;;
+    *) return 0 ;;
+  esac
+  case $digits in '' | 0*) return 0 ;; esac
+  [ ${#digits} -le 18 ] && [ "$digits" -lt $((1 << (62 - bits))) ] || return 0
+  [ -n "$limit" ] && [ "$limit" -le $((digits << bits)) ] || limit=$((digits << bits))
+}
+
+# Applies --memory-limit. The arguments are the server's. As in the server, a configuration file replaces all flags and
+# variables.
+read_configured_limit() {
+  size=${ETCD_MEMORY_LIMIT-} config_file= previous=
+  for argument; do
+    case $previous in
+      --memory-limit | -memory-limit) size=$argument ;;
+      --config-file | -config-file) config_file=$argument ;;
+    esac
+    case $argument in
+      --memory-limit=* | -memory-limit=*) size=${argument#*=} ;;
+      --config-file=* | -config-file=*) config_file=${argument#*=} ;;
+    esac
+    previous=$argument
+  done
+  config_file=${config_file:-${ETCD_CONFIG_FILE-}}
+  if [ -n "$config_file" ]; then
+    size=
+    # A pipe can be read only once. The server refuses to start if it finds a limit that was missed here.
+    [ -f "$config_file" ] && [ -r "$config_file" ] || return 0
+    while read -r line || [ -n "$line" ]; do
+      case $line in
+        memory-limit:* | [!#]*\"memory-limit\"*:* | \"memory-limit\"*:*)
+          size=${line#*memory-limit*:}
+          size=${size#"${size%%[0-9#]*}"}
+          size=${size%%[!0-9A-Za-z]*}
+          ;;
+      esac
+    done <"$config_file"
+  fi
+  lower_limit "$size"
+}
+
+# Applies the limits of this process's cgroup (v1 or v2) and of its ancestors, unless they exceed the host's memory. In
+# a container, only the last few directories of that path may exist. $1 is the root directory, for tests.
+read_cgroup_limit() {
+  [ -r "$1/proc/self/cgroup" ] && [ -r "$1/proc/meminfo" ] || return 0
+  read -r _ host_kib _ <"$1/proc/meminfo"
+  while IFS=: read -r _ controllers group; do
+    case ,$controllers, in
+      ,,) mount=$1/sys/fs/cgroup files="memory.max memory.high" ;;
+      *,memory,*) mount=$1/sys/fs/cgroup/$controllers files=memory.limit_in_bytes ;;
+      *) continue ;;
+    esac
+    while :; do
+      for file in $files; do
+        { read -r size <"$mount$group/$file"; } 2>/dev/null || continue
+        [ "$size" -lt $((host_kib << 10)) ] 2>/dev/null || continue
+        lower_limit "$size"
+      done
+      case $group in */*) group=${group%/*} ;; *) break ;; esac
+    done
+  done <"$1/proc/self/cgroup"
+}
+
+# Adds the options for the lowest limit to $jvm. Without a limit, the JVM's default applies: a heap of a quarter of the
+# host's memory.
+apply_memory_limit() {
+  # The AOT cache must not depend on the machine that records it.
+  [ "${QUORATE_AOT-}" != record ] || return 0
+  read_cgroup_limit ""
+  size= explicit_heap=
+  for option in ${QUORATE_JAVA_OPTS-}; do
+    case $option in
+      -XX:MaxRAM=*) size=${option#*=} ;;
+      -Xmx* | -XX:MaxHeapSize=* | -XX:MaxRAMPercentage=*) explicit_heap=yes ;;
+    esac
+  done
+  lower_limit "$size"
+  [ -n "$limit" ] || return 0
+
+  # By default, glibc keeps freed memory in up to eight arenas per core, and the JDK keeps each thread's largest I/O
+  # buffer.
+  export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX-2}" MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_-131072}"
+  jvm="$jvm -Dquorate.memory.limit=$limit -XX:TrimNativeHeapInterval=5000 -Djdk.nio.maxCachedBufferSize=262144"
+  [ -z "$explicit_heap" ] || return 0
+
+  # In MiB. The JVM, classes, compiled code and stacks take a fixed amount. The collector's tables and I/O buffers grow
+  # with the heap.
+  heap=$((((limit >> 20) - 148) * 9 / 10))
+  # Enough to report that the limit is too low.
+  [ $heap -ge 32 ] || heap=32
+  # A larger heap has no compressed object pointers, which the AOT cache and the memory accounting assume.
+  [ $heap -le 31744 ] || heap=31744
+  jvm="$jvm -Xmx${heap}m -XX:MaxDirectMemorySize=$((16 + heap / 8))m"
+  [ $heap -ge 1024 ] || jvm="$jvm -XX:MaxNewSize=$((heap / 4))m -XX:ReservedCodeCacheSize=48m -XX:CICompilerCount=2"
+  [ $heap -ge 192 ] || jvm="$jvm -XX:G1HeapRegionSize=1m"
+}
