@@ -155,6 +155,7 @@ public final class Node implements AutoCloseable {
 
     private void tick() {
         components.raftLoop.tick();
+        components.proposer.tick();
         components.peers.ifPresent(PeerManager::tick);
         components.leases.tick();
         components.v2Expirer.tick();
@@ -227,7 +228,7 @@ public final class Node implements AutoCloseable {
      * <ul>
      *   <li>the error with which the state machine rejected the command;
      *   <li>NO_SPACE, after the alarm has been raised;
-     *   <li>TOO_MANY_REQUESTS or REQUEST_TOO_LARGE, in which case nothing was proposed;
+     *   <li>OVERLOADED, TOO_MANY_REQUESTS or REQUEST_TOO_LARGE, in which case nothing was proposed;
      *   <li>TIMEOUT or STOPPED, in which case the command may still be applied, at most once.
      * </ul>
      *
@@ -318,10 +319,10 @@ public final class Node implements AutoCloseable {
      * Returns a future that completes when the local state includes every write acknowledged before
      * this call, so that a subsequent local read is linearizable. Concurrent calls share one
      * ReadIndex round. Fails with an {@link io.quorate.engine.state.model.EtcdException}: TIMEOUT,
-     * LEADER_CHANGED or STOPPED.
+     * LEADER_CHANGED, OVERLOADED or STOPPED.
      */
     public CompletableFuture<Void> readBarrier() {
-        return components.inbox.readBarrier();
+        return components.readLimit.start(components.inbox::readBarrier);
     }
 
     /**
@@ -359,7 +360,7 @@ public final class Node implements AutoCloseable {
      *     TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED
      */
     public CompletableFuture<Long> renewLease(long id) {
-        return components.leases.renew(id);
+        return components.renewalLimit.start(() -> components.leases.renew(id));
     }
 
     /**
@@ -402,7 +403,7 @@ public final class Node implements AutoCloseable {
      * TIMEOUT_WAIT_APPLIED, NO_LEADER, LEADER_CHANGED or STOPPED.
      */
     public CompletableFuture<Optional<LeaseTimeToLive>> leaseTimeToLive(long id) {
-        return components.leases.timeToLive(id);
+        return components.readLimit.start(() -> components.leases.timeToLive(id));
     }
 
     /** Returns the IDs of all leases. The leader sorts them by expiry time. */

@@ -7,6 +7,7 @@ import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.node.apply.CompatibilityModeSwitch;
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaseForwarder;
 import io.quorate.engine.node.lease.LeaseManager;
 import io.quorate.engine.node.lease.Lessor;
@@ -35,6 +36,7 @@ import io.quorate.engine.node.proposal.RequestIdGenerator;
 import io.quorate.engine.node.proposal.TimeoutClassifier;
 import io.quorate.engine.node.raft.ForwardedProposalBuffer;
 import io.quorate.engine.node.raft.HeartbeatDelayDetector;
+import io.quorate.engine.node.raft.InboundThrottle;
 import io.quorate.engine.node.raft.LeadershipTransfer;
 import io.quorate.engine.node.raft.PeerSender;
 import io.quorate.engine.node.raft.PendingProposals;
@@ -46,6 +48,7 @@ import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.ReadIndexQueue;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.runtime.RequestLimit;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -95,7 +98,6 @@ final class NodeComponents {
     /** Maximum size of the entries in one append message. */
     private static final long MAX_MESSAGE_BYTES = 1 << 20;
 
-    private static final long MAX_APPLY_BYTES = 16 << 20;
     private static final int MAX_INFLIGHT_MESSAGES = 512;
 
     // Names for the positional arguments of RaftConfig.
@@ -115,6 +117,8 @@ final class NodeComponents {
     final ShutdownCoordinator shutdown;
     final DiskSpaceMonitor diskMonitor;
     final RaftInbox inbox;
+    final RequestLimit readLimit;
+    final RequestLimit renewalLimit;
     final Proposer proposer;
     final MaintenanceOperations maintenance;
     final MemberPublisher publisher;
@@ -136,6 +140,7 @@ final class NodeComponents {
     final PeerHttpClient renewalClient;
 
     private final NodeConfig config;
+    private final RaftMemory memory;
     private final NodeRuntime runtime;
     private final LongSupplier nanoTime;
     private final Mailbox<RaftEvent> raftMailbox = new Mailbox<>();
@@ -161,6 +166,7 @@ final class NodeComponents {
             NodeRuntime runtime,
             Runnable halt) {
         this.config = config;
+        this.memory = RaftMemory.of(config);
         this.runtime = runtime;
         this.nanoTime = runtime.nanoTime();
         this.metrics = new NodeMetrics(registry);
@@ -193,7 +199,17 @@ final class NodeComponents {
 
         // Shutdown handling and the inputs of the Raft loop.
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
-        this.inbox = new RaftInbox(raftMailbox, nanoTime, timeout.toNanos(), shutdown::isStopping);
+        var inboundThrottle =
+                new InboundThrottle(memory.logBuffer(), config.electionTimeout().dividedBy(4));
+        this.readLimit = new RequestLimit(memory.reads());
+        this.renewalLimit = new RequestLimit(memory.renewals());
+        this.inbox =
+                new RaftInbox(
+                        raftMailbox,
+                        inboundThrottle,
+                        nanoTime,
+                        timeout.toNanos(),
+                        shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota = new BackendQuota(config.maintenance(), state::sizeOnDisk);
         this.diskMonitor =
@@ -203,6 +219,7 @@ final class NodeComponents {
                 new Proposer(
                         memberId,
                         config,
+                        memory,
                         state,
                         quota,
                         diskMonitor,
@@ -283,6 +300,7 @@ final class NodeComponents {
                 new RaftLogStorage(
                         log,
                         metrics.logBytesWritten::add,
+                        memory.logBuffer().capacityBytes(),
                         state.applied().index(),
                         bootstrap.conf(),
                         snapshots);
@@ -452,10 +470,10 @@ final class NodeComponents {
                                 state.applied().index(),
                                 ASYNC_STORAGE_WRITES,
                                 MAX_MESSAGE_BYTES,
-                                MAX_APPLY_BYTES,
+                                memory.applyBytes(),
                                 NO_LIMIT,
                                 MAX_INFLIGHT_MESSAGES,
-                                NO_LIMIT,
+                                memory.inflightBytes(),
                                 CHECK_QUORUM,
                                 config.preVote(),
                                 DISABLE_PROPOSAL_FORWARDING,
@@ -495,6 +513,7 @@ final class NodeComponents {
                 quota,
                 proposer::raiseQuotaAlarm,
                 config.maintenance().compactionThrottle(),
+                memory.applyBytes(),
                 lessor,
                 authentication,
                 nanoTime,
@@ -518,11 +537,13 @@ final class NodeComponents {
                 bootstrap.conf(),
                 state.applied(),
                 storage,
+                memory.logBuffer(),
                 diskMonitor,
                 new RaftLoop.LogCompactor(config.catchUpEntries(), config.maxLogBytes()),
                 new ReadIndexQueue(metrics, initialReadId),
                 pendingProposals,
-                new ForwardedProposalBuffer(config.electionTicks()),
+                new ForwardedProposalBuffer(
+                        config.electionTicks(), memory.logBuffer().capacityBytes()),
                 new ProposalRetries(config.electionTicks()),
                 metrics,
                 snapshots,

@@ -80,13 +80,7 @@ class ForwardedProposalBufferTest {
 
     @Test
     void bufferIsBoundedInBytesAndTime() {
-        var entries =
-                List.of(
-                        new Entry(
-                                0,
-                                0,
-                                EntryType.NORMAL,
-                                new byte[(int) ForwardedProposalBuffer.MAX_BYTES / 2]));
+        var entries = List.of(new Entry(0, 0, EntryType.NORMAL, new byte[500]));
         var halfLimitProposal =
                 new Message(
                         MessageType.PROP,
@@ -103,7 +97,7 @@ class ForwardedProposalBufferTest {
                         0,
                         new byte[0],
                         List.of());
-        ForwardedProposalBuffer buffer = new ForwardedProposalBuffer(30);
+        ForwardedProposalBuffer buffer = new ForwardedProposalBuffer(30, 1000);
         for (int i = 0; i < 3; i++) buffer.add(halfLimitProposal);
         assertEquals(2, drain(buffer));
         assertEquals(0, drain(buffer));

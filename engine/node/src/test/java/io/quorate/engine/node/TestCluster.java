@@ -2,6 +2,7 @@ package io.quorate.engine.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.config.NodeConfig;
@@ -40,6 +41,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -68,6 +70,10 @@ public final class TestCluster implements AutoCloseable {
     public final TestNetwork network = new TestNetwork();
     public final Map<String, Replica> replicas = new TreeMap<>();
     private final Map<String, List<String>> initialCluster;
+
+    /** Supplies the budget of each member that starts. */
+    Supplier<MemoryBudget> memory = MemoryBudget::ofMaxHeap;
+
     private final long snapshotCount;
     private final long catchUpEntries;
     private boolean forceNewCluster;
@@ -382,19 +388,20 @@ public final class TestCluster implements AutoCloseable {
             this.tick = tick;
             NodeConfig config =
                     new NodeConfig(
-                            name,
-                            List.of("http://client-of-" + name + ":2379"),
-                            peerUrls,
-                            initialCluster,
-                            "test",
-                            snapshotCount,
-                            catchUpEntries,
-                            NodeConfig.DEFAULT_MAX_LOG_BYTES,
-                            tick,
-                            NodeConfig.DEFAULT_ELECTION_TICKS,
-                            NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
-                            true,
-                            false);
+                                    name,
+                                    List.of("http://client-of-" + name + ":2379"),
+                                    peerUrls,
+                                    initialCluster,
+                                    "test",
+                                    snapshotCount,
+                                    catchUpEntries,
+                                    NodeConfig.DEFAULT_MAX_LOG_BYTES,
+                                    tick,
+                                    NodeConfig.DEFAULT_ELECTION_TICKS,
+                                    NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
+                                    true,
+                                    false)
+                            .with(memory.get());
             ClusterSettings settings =
                     new ClusterSettings(
                             Optional.of(network.transportFactory()),

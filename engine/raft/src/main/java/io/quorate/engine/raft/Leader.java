@@ -313,14 +313,20 @@ final class Leader implements RoleHandler {
      * sent.
      */
     private boolean sendAppend(Progress progress, boolean sendIfEmpty) {
+        // With a full window, send only an empty append. Its response reveals whether the messages
+        // in flight were lost.
+        boolean windowFull =
+                progress.state() == Progress.State.REPLICATE && progress.inflights().isFull();
+        return sendAppend(progress, sendIfEmpty, !windowFull);
+    }
+
+    private boolean sendAppend(Progress progress, boolean sendIfEmpty, boolean withEntries) {
         if (progress.isPaused()) return false;
         long previousIndex = progress.next() - 1;
         long previousTerm = log.term(previousIndex);
         if (previousTerm == RaftLogView.UNKNOWN_TERM) return sendSnapshot(progress);
         List<Entry> entries = List.of();
-        // With a full window, send only an empty append. Its response reveals whether the messages
-        // in flight were lost.
-        if (progress.state() != Progress.State.REPLICATE || !progress.inflights().isFull()) {
+        if (withEntries) {
             try {
                 entries = log.entries(progress.next(), raft.config.maxMessageBytes());
             } catch (LogStorage.CompactedException e) {
@@ -477,14 +483,34 @@ final class Leader implements RoleHandler {
 
     private void handleHeartbeatResponse(Message m, Progress progress) {
         progress.setRecentlyActive(true);
+        if (raft.config.reduceMessages()
+                && progress.state() == Progress.State.PROBE
+                && progress.isPaused()) {
+            repeatProbe(progress);
+        } else {
+            resumeAppends(progress);
+        }
+        if (m.context().length == 0) return;
+        readOnly.acknowledge(m.from(), m.context());
+        respondToConfirmedReads();
+    }
+
+    /**
+     * Repeats an unanswered probe without its entries. A member that was paused responds to
+     * thousands of heartbeats at once, and each response would otherwise cost a full append.
+     */
+    private void repeatProbe(Progress progress) {
+        progress.resumeAppends();
+        sendAppend(progress, true, false);
+        if (progress.state() == Progress.State.PROBE) progress.pauseAppends();
+    }
+
+    private void resumeAppends(Progress progress) {
         progress.resumeAppends();
         // Also send to an up-to-date member in state PROBE, whose response ends the probing.
         if (progress.match() < log.lastIndex() || progress.state() == Progress.State.PROBE) {
             sendAppend(progress, true);
         }
-        if (m.context().length == 0) return;
-        readOnly.acknowledge(m.from(), m.context());
-        respondToConfirmedReads();
     }
 
     /** Steps down unless a majority has been active since the last check (dissertation §6.2). */

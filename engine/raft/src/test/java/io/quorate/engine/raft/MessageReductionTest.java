@@ -54,6 +54,27 @@ class MessageReductionTest {
     }
 
     @Test
+    void repeatedProbesCarryNoEntries() throws Exception {
+        var group = new TestGroup(3);
+        var leader = group.elect(1);
+        leader.node.reportUnreachable(3);
+        List<Integer> probeSizes = new ArrayList<>();
+        group.dropIf(message ->
+                message.to() == 3
+                        && message.type() == APP
+                        && probeSizes.add(message.entries().size()));
+        leader.propose("x");
+        for (int i = 0; i < 3; i++) {
+            group.stabilize();
+            leader.tick(1);
+        }
+        assertEquals(List.of(1, 0, 0), probeSizes);
+        group.heal();
+        group.stabilize();
+        assertEquals(List.of("x"), group.get(3).applied);
+    }
+
+    @Test
     void lostAppendResponseIsRecoveredAfterHeartbeat() throws Exception {
         var group = new TestGroup(3);
         var leader = group.elect(1);

@@ -423,6 +423,11 @@ public final class StateMachine implements AutoCloseable {
         return components.writer().batch().bytes();
     }
 
+    /** Returns the approximate heap size of the uncommitted changes. Apply thread only. */
+    public long uncommittedHeapBytes() {
+        return components.writer().uncommittedHeapBytes();
+    }
+
     /**
      * Reads a range from the applied state.
      *

@@ -38,6 +38,9 @@ import java.util.Objects;
  * rejected command has no effect. Confined to the apply thread.
  */
 final class WriteTxn {
+    /** The heap size of a change without its record: batch operation, cache slot, watch event. */
+    private static final int CHANGE_OVERHEAD_BYTES = 256;
+
     private final StateStore store;
     private final KeyIndex index;
     private final RecordCache cache;
@@ -85,6 +88,10 @@ final class WriteTxn {
 
     WriteBatch batch() {
         return batch;
+    }
+
+    long uncommittedHeapBytes() {
+        return batch.bytes() + (long) CHANGE_OVERHEAD_BYTES * batch.ops().size();
     }
 
     /** Signals that the store has accepted the batch, and starts a new one. */

@@ -52,6 +52,14 @@ public interface TransportEnv {
         return tls().isPresent();
     }
 
+    /**
+     * Returns how many bytes of messages the transport should queue for one peer at most, unless
+     * its settings say otherwise. The server derives this from its memory budget.
+     */
+    default long sendQueueBytes() {
+        return 64 << 20;
+    }
+
     /** Returns the settings of this plugin. */
     Settings settings();
 

@@ -25,7 +25,10 @@ public interface TransportHandler {
      */
     Optional<RejectionReason> admit(Peer from);
 
-    /** Handles a received message. Must return quickly. */
+    /**
+     * Handles a received message. May block for a fraction of the election timeout, as
+     * backpressure.
+     */
     void onMessage(long from, byte[] message);
 
     /**

@@ -32,9 +32,10 @@ public record TransportSettings(
     /**
      * Reads the settings.
      *
+     * @param defaultQueueBytes see {@link io.quorate.spi.transport.TransportEnv#sendQueueBytes}
      * @throws IllegalArgumentException if a key is unknown or a value is out of range
      */
-    public static TransportSettings of(Settings settings) {
+    public static TransportSettings of(Settings settings, long defaultQueueBytes) {
         Duration minDuration = Duration.ofMillis(1);
         Duration maxDuration = Duration.ofMinutes(10);
         TransportSettings transportSettings =
@@ -49,7 +50,7 @@ public record TransportSettings(
                                 "backoff-min", Duration.ofMillis(50), minDuration, maxDuration),
                         settings.getDuration(
                                 "backoff-max", Duration.ofSeconds(1), minDuration, maxDuration),
-                        settings.getByteSize("queue-bytes", 64 << 20, 1 << 10, 1L << 40),
+                        settings.getByteSize("queue-bytes", defaultQueueBytes, 1 << 10, 1L << 40),
                         (int) settings.getLong("queue-messages", 4096, 1, 1 << 24),
                         (int) settings.getLong("incoming-max", 1024, 1, 1 << 20));
         settings.rejectUnknown();

@@ -43,7 +43,7 @@ final class RaftHttpTransport implements Transport {
     private volatile boolean closed;
 
     RaftHttpTransport(TransportEnv env, TransportHandler handler) {
-        TransportSettings settings = TransportSettings.of(env.settings());
+        TransportSettings settings = TransportSettings.of(env.settings(), env.sendQueueBytes());
         this.listeners = new PeerListeners(env, settings);
         this.context =
                 new TransportContext(

@@ -59,12 +59,6 @@ import java.util.function.Supplier;
  * nothing more until a commit succeeds.
  */
 public final class ApplyLoop implements EventLoop {
-    /**
-     * The limit on applied but uncommitted changes. This limit plus the writes of one iteration
-     * must fit in one batch of the state store.
-     */
-    static final long MAX_UNCOMMITTED_BYTES = 16 << 20;
-
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateMachine state;
@@ -76,6 +70,7 @@ public final class ApplyLoop implements EventLoop {
     private final BackendQuota quota;
     private final Supplier<CompletableFuture<?>> raiseQuotaAlarm;
     private final MaintenanceConfig.CompactionThrottle compactionThrottle;
+    private final long maxUncommittedBytes;
     private final Lessor lessor;
     private final Authentication authentication;
     private final LongSupplier nanoTime;
@@ -100,6 +95,7 @@ public final class ApplyLoop implements EventLoop {
      * @param raiseQuotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
      *     succeeded or failed
      * @param compactionThrottle throttles the compaction steps that run between batches
+     * @param maxUncommittedBytes the heap size of applied changes above which they are committed
      * @param lessor notified of granted and revoked leases before their proposals complete
      * @param authentication notified of token changes and of the applied index
      * @param workers schedules the end of compaction pauses
@@ -116,6 +112,7 @@ public final class ApplyLoop implements EventLoop {
             BackendQuota quota,
             Supplier<CompletableFuture<?>> raiseQuotaAlarm,
             MaintenanceConfig.CompactionThrottle compactionThrottle,
+            long maxUncommittedBytes,
             Lessor lessor,
             Authentication authentication,
             LongSupplier nanoTime,
@@ -133,6 +130,7 @@ public final class ApplyLoop implements EventLoop {
         this.quota = quota;
         this.raiseQuotaAlarm = raiseQuotaAlarm;
         this.compactionThrottle = compactionThrottle;
+        this.maxUncommittedBytes = maxUncommittedBytes;
         this.lessor = lessor;
         this.authentication = authentication;
         this.nanoTime = nanoTime;
@@ -209,7 +207,7 @@ public final class ApplyLoop implements EventLoop {
     }
 
     private boolean isUncommittedLimitExceeded() {
-        return commitDeferred && state.uncommittedBytes() > MAX_UNCOMMITTED_BYTES;
+        return commitDeferred && state.uncommittedHeapBytes() > maxUncommittedBytes;
     }
 
     private boolean retryCommitIfRequested() {
@@ -305,7 +303,7 @@ public final class ApplyLoop implements EventLoop {
      * entries in one iteration.
      */
     private void commitIfLarge() {
-        if (!commitDeferred && state.uncommittedBytes() > MAX_UNCOMMITTED_BYTES) {
+        if (!commitDeferred && state.uncommittedHeapBytes() > maxUncommittedBytes) {
             commitDeferred = !checkpointer.commitLazily(state);
         }
     }

@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 
 /** Applies a log to a state machine without a running member. */
 public final class LogReplayer {
-    private static final long MAX_READ_BYTES = 4 << 20;
+    private static final long MAX_READ_BYTES = 1 << 20;
+    private static final long MAX_UNCOMMITTED_BYTES = 4 << 20;
 
     private LogReplayer() {}
 
@@ -45,7 +46,7 @@ public final class LogReplayer {
             for (LogEntry entry : log.read(nextIndex, lastIndex + 1, MAX_READ_BYTES)) {
                 apply(entry, state, filter);
                 nextIndex = entry.index() + 1;
-                if (state.uncommittedBytes() > ApplyLoop.MAX_UNCOMMITTED_BYTES) {
+                if (state.uncommittedHeapBytes() > MAX_UNCOMMITTED_BYTES) {
                     state.commit(Durability.LAZY).join();
                 }
             }

@@ -33,6 +33,9 @@ final class LeaseExpiryQueue {
     /** Maximum number of loaded leases that expire in one second; below the revocation rate. */
     private static final int MAX_EXPIRIES_PER_SECOND = 750;
 
+    /** The number of revoked leases below which the queues are not purged. */
+    private static final int MIN_PURGE_SIZE = 1000;
+
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final long term;
@@ -120,10 +123,25 @@ final class LeaseExpiryQueue {
         LeaseTimer timer;
         synchronized (this) {
             timer = timers.remove(id);
+            // A revoked lease stays queued until its deadline, which may be years away.
+            if (Math.max(expiries.size(), checkpoints.size())
+                    > timers.size() * 5L / 4 + MIN_PURGE_SIZE) {
+                expiries.removeIf(this::isUntracked);
+                checkpoints.removeIf(this::isUntracked);
+            }
         }
         if (timer != null) {
             timer.markRevoked();
         }
+    }
+
+    private boolean isUntracked(ScheduledTimer scheduled) {
+        return timers.get(scheduled.timer.id()) != scheduled.timer;
+    }
+
+    /** Returns the number of queued deadlines, including those of revoked leases. */
+    synchronized int queuedCount() {
+        return expiries.size() + checkpoints.size();
     }
 
     /** Returns the timer of a lease, or null. */

@@ -62,7 +62,7 @@ public final class Lessor implements EventLoop {
     private static final int MAX_REVOKES_PER_SCAN = 500;
     private static final int MAX_REVOKES_IN_FLIGHT = 16;
     private static final int MAX_CHECKPOINT_BATCH_SIZE = 1000;
-    private static final int MAX_CHECKPOINT_BATCHES_PER_SCAN = 500;
+    private static final int MAX_CHECKPOINT_BATCHES_PER_SCAN = 20;
     private static final int MAX_MISSED_TICKS = 3;
     private static final long NANOS_PER_SECOND = Duration.ofSeconds(1).toNanos();
 

@@ -1,10 +1,12 @@
 package io.quorate.engine.node.proposal;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.raft.PendingProposal;
@@ -21,6 +23,7 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.v2store.V2Command;
 
 import java.util.Optional;
 import java.util.Set;
@@ -35,7 +38,12 @@ import java.util.function.LongSupplier;
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
  * stopping, {@link ProposalValidator} rejects it, the disk is full, the quota is exceeded, the
  * backlog is too long, or the command is too large. Otherwise it is encoded, registered and posted.
- * Thread-safe; all work is done on the caller's thread, without locks.
+ *
+ * <p>A proposal first reserves its memory, and waits if there is none; see {@link
+ * ProposalThrottle}. Commands that an operator needs during an overload have their own pool, and
+ * the member's own commands never wait.
+ *
+ * <p>Thread-safe. Unless a proposal waits, all work is done on the caller's thread, without locks.
  */
 public final class Proposer {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -43,8 +51,8 @@ public final class Proposer {
     /** Maximum number of entries that are committed but not yet applied. */
     private static final long MAX_APPLY_BACKLOG = 5000;
 
-    /** Maximum total encoded size of the pending proposals. */
-    private static final long MAX_PENDING_BYTES = 512L << 20;
+    /** The heap size of a pending proposal and its futures, without the data. */
+    private static final int PROPOSAL_OVERHEAD_BYTES = 384;
 
     private static final long ANY_TERM = 0;
 
@@ -57,6 +65,8 @@ public final class Proposer {
     private final long timeoutNanos;
     private final LongSupplier applyBacklog;
     private final PendingProposals pendingProposals;
+    private final ProposalThrottle writeThrottle;
+    private final ProposalThrottle priorityThrottle;
     private final Consumer<RaftEvent> raftEventSink;
     private final NodeMetrics metrics;
     private final LongSupplier nanoTime;
@@ -75,6 +85,7 @@ public final class Proposer {
     public Proposer(
             long memberId,
             NodeConfig config,
+            RaftMemory memory,
             StateMachine state,
             BackendQuota quota,
             DiskSpaceMonitor diskMonitor,
@@ -98,6 +109,12 @@ public final class Proposer {
         this.metrics = metrics;
         this.nanoTime = nanoTime;
         this.isStopping = isStopping;
+        long maxWaitingBytes = memory.waitingProposalBytes();
+        this.writeThrottle =
+                new ProposalThrottle(memory.proposals(), maxWaitingBytes, timeoutNanos, nanoTime);
+        this.priorityThrottle =
+                new ProposalThrottle(
+                        memory.priorityProposals(), maxWaitingBytes / 4, timeoutNanos, nanoTime);
     }
 
     /** Proposes a command without credentials. */
@@ -147,13 +164,22 @@ public final class Proposer {
                         throw EtcdError.NO_SPACE.exception();
                     });
         }
-        if (applyBacklog.getAsLong() > MAX_APPLY_BACKLOG
-                || pendingProposals.bytes() > MAX_PENDING_BYTES) {
+        if (!hasPriority(command) && applyBacklog.getAsLong() > MAX_APPLY_BACKLOG) {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.compatibilityMode().isEtcdCompatible()
                 ? postInMixedCluster(command, caller, term, idempotent)
                 : encodeAndPost(command, caller, term, idempotent);
+    }
+
+    /** Returns false for the commands that make up the bulk of the write load. */
+    private static boolean hasPriority(Command command) {
+        return switch (command) {
+            case Command.Put _, Command.Txn _ -> false;
+            case Command.V2Write(V2Command change) ->
+                    change instanceof V2Command.Delete || change instanceof V2Command.Expire;
+            default -> true;
+        };
     }
 
     /** Posts a command, unless etcd members would apply it differently or not at all. */
@@ -181,13 +207,46 @@ public final class Proposer {
     private CompletableFuture<Result> encodeAndPost(
             Command command, Caller caller, long term, boolean idempotent) {
         long id = requestIds.next();
-        byte[] data =
-                MembershipChangeCodec.isMembershipChange(command)
-                        ? ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command))
-                        : CommandCodec.encode(id, command, caller);
+        byte[] data = encode(id, command, caller);
         if (data.length > maxRequestBytes) {
             return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
         }
+        ProposalThrottle throttle = throttleFor(command);
+        long bytes = heapBytes(data);
+        if (term != ANY_TERM || idempotent) {
+            throttle.pool().forceAcquire(bytes);
+        } else if (!throttle.pool().tryAcquire(bytes)) {
+            // Encode again afterwards, so that a waiting proposal holds no second copy.
+            return throttle.acquire(bytes)
+                    .thenCompose(admitted ->
+                            post(
+                                    id,
+                                    command,
+                                    caller,
+                                    encode(id, command, caller),
+                                    term,
+                                    idempotent));
+        }
+        return post(id, command, caller, data, term, idempotent);
+    }
+
+    private static byte[] encode(long id, Command command, Caller caller) {
+        return MembershipChangeCodec.isMembershipChange(command)
+                ? ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command))
+                : CommandCodec.encode(id, command, caller);
+    }
+
+    private ProposalThrottle throttleFor(Command command) {
+        return hasPriority(command) ? priorityThrottle : writeThrottle;
+    }
+
+    private static long heapBytes(byte[] data) {
+        return PROPOSAL_OVERHEAD_BYTES + (long) data.length;
+    }
+
+    /** Posts a proposal whose memory is reserved, and releases the memory when it completes. */
+    private CompletableFuture<Result> post(
+            long id, Command command, Caller caller, byte[] data, long term, boolean idempotent) {
         long deadline = nanoTime.getAsLong() + timeoutNanos;
         var proposal =
                 new PendingProposal(
@@ -200,6 +259,9 @@ public final class Proposer {
                         idempotent,
                         new CompletableFuture<>());
         recordLatencyOnCompletion(proposal);
+        MemoryPool pool = throttleFor(command).pool();
+        long bytes = heapBytes(data);
+        var unused = proposal.future().whenComplete((result, thrown) -> pool.release(bytes));
         if (pendingProposals.add(proposal)) {
             raftEventSink.accept(new RaftEvent.Propose(proposal));
         }
@@ -233,6 +295,12 @@ public final class Proposer {
                 .whenComplete((raised, thrown) -> quotaAlarmInFlight.set(false));
     }
 
+    /** Rejects the proposals that have waited too long for memory. Called at each Raft tick. */
+    public void tick() {
+        writeThrottle.tick();
+        priorityThrottle.tick();
+    }
+
     /** Returns the number of proposals in flight. */
     public int pendingCount() {
         return pendingProposals.count();
@@ -240,6 +308,8 @@ public final class Proposer {
 
     /** Fails all pending and future proposals with STOPPED. */
     public void close() {
+        writeThrottle.close();
+        priorityThrottle.close();
         pendingProposals.close();
     }
 }

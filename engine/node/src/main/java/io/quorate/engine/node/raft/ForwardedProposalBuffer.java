@@ -19,12 +19,12 @@ import java.util.function.Predicate;
  * <p>Confined to the Raft thread.
  */
 public final class ForwardedProposalBuffer {
-    public static final long MAX_BYTES = 16 << 20;
 
     private record BufferedProposal(Message message, long bytes, long expiryTick) {}
 
     private final Deque<BufferedProposal> proposals = new ArrayDeque<>();
     private final int maxAgeTicks;
+    private final long maxBytes;
     private long bytes;
     private long ticks;
 
@@ -32,14 +32,15 @@ public final class ForwardedProposalBuffer {
      * Creates a buffer that keeps proposals for two election timeouts, because a leadership
      * transfer can take a full election timeout.
      */
-    public ForwardedProposalBuffer(int electionTicks) {
+    public ForwardedProposalBuffer(int electionTicks, long maxBytes) {
+        this.maxBytes = maxBytes;
         maxAgeTicks = 2 * electionTicks;
     }
 
     /** Buffers a dropped proposal, or discards it if the buffer is full. */
     public void add(Message proposal) {
         long size = Entry.dataBytes(proposal.entries());
-        if (bytes + size > MAX_BYTES) return;
+        if (bytes + size > maxBytes) return;
         proposals.add(new BufferedProposal(proposal, size, ticks + maxAgeTicks));
         bytes += size;
     }

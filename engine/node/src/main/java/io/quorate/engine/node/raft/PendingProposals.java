@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
 /**
@@ -18,7 +17,7 @@ import java.util.function.LongFunction;
  */
 public final class PendingProposals {
     private final Map<Long, PendingProposal> byId = new ConcurrentHashMap<>();
-    private final AtomicLong bytes = new AtomicLong();
+
     private final NodeMetrics metrics;
     private volatile boolean closed;
 
@@ -29,7 +28,7 @@ public final class PendingProposals {
     /** Registers a proposal. If the member has stopped, fails it and returns false. */
     public boolean add(PendingProposal proposal) {
         byId.put(proposal.id(), proposal);
-        bytes.addAndGet(proposal.data().length);
+
         // Checked after the put, so that a concurrent close() cannot miss the proposal.
         if (closed) {
             fail(proposal, EtcdError.STOPPED);
@@ -123,16 +122,7 @@ public final class PendingProposals {
         return byId.size();
     }
 
-    /** Returns the total encoded size of the pending proposals. */
-    public long bytes() {
-        return bytes.get();
-    }
-
     private boolean remove(PendingProposal proposal) {
-        boolean removed = byId.remove(proposal.id(), proposal);
-        if (removed) {
-            bytes.addAndGet(-proposal.data().length);
-        }
-        return removed;
+        return byId.remove(proposal.id(), proposal);
     }
 }

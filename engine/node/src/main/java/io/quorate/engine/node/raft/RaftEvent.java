@@ -1,9 +1,11 @@
 package io.quorate.engine.node.raft;
 
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.spi.storage.LogPosition;
 
 import java.util.List;
@@ -18,7 +20,24 @@ public sealed interface RaftEvent {
     record Read(ReadIndexQueue.Waiter waiter) implements RaftEvent {}
 
     /** A batch of messages from a peer. */
-    record Step(List<Message> messages) implements RaftEvent {}
+    record Step(List<Message> messages) implements RaftEvent {
+        private static final int MESSAGE_OVERHEAD_BYTES = 128;
+
+        /** Returns the approximate heap size of the messages that wait for a log write. */
+        long heapBytes() {
+            long bytes = 0;
+            for (Message message : messages) {
+                if (writesLog(message)) {
+                    bytes += MESSAGE_OVERHEAD_BYTES + RaftMemory.heapBytes(message.entries());
+                }
+            }
+            return bytes;
+        }
+
+        static boolean writesLog(Message message) {
+            return message.type() == MessageType.PROP || message.type() == MessageType.APP;
+        }
+    }
 
     /** A snapshot was received from a peer. */
     record SnapshotReceived(ReceivedSnapshot snapshot) implements RaftEvent {}

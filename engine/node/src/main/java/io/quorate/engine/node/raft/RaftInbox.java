@@ -16,6 +16,7 @@ import java.util.function.LongSupplier;
  */
 public final class RaftInbox {
     private final Mailbox<RaftEvent> mailbox;
+    private final InboundThrottle throttle;
     private final LongSupplier nanoTime;
     private final long timeoutNanos;
     private final BooleanSupplier isStopping;
@@ -29,10 +30,12 @@ public final class RaftInbox {
      */
     public RaftInbox(
             Mailbox<RaftEvent> mailbox,
+            InboundThrottle throttle,
             LongSupplier nanoTime,
             long timeoutNanos,
             BooleanSupplier isStopping) {
         this.mailbox = mailbox;
+        this.throttle = throttle;
         this.nanoTime = nanoTime;
         this.timeoutNanos = timeoutNanos;
         this.isStopping = isStopping;
@@ -78,9 +81,9 @@ public final class RaftInbox {
         }
     }
 
-    /** Posts a message from a peer or a notification from the transport. */
+    /** Posts a message from a peer or a notification from the transport. May block briefly. */
     public void postFromPeer(RaftEvent event) {
-        mailbox.post(event);
+        mailbox.post(event instanceof RaftEvent.Step step ? throttle.admit(step) : event);
         if (isStopping.getAsBoolean()
                 && event instanceof RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot)) {
             snapshot.future().completeExceptionally(EtcdError.STOPPED.exception());

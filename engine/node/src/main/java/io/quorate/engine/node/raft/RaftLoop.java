@@ -3,6 +3,7 @@ package io.quorate.engine.node.raft;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.runtime.EventLoop;
@@ -79,9 +80,12 @@ public final class RaftLoop implements EventLoop {
     private final ForwardedProposalBuffer forwardedProposals;
     private final ProposalRetries retries;
     private final LogWriteQueue writes;
+    private final MemoryPool logBuffer;
     private final long initialCommit;
     private final OutgoingSnapshots snapshots;
     private final SnapshotApplier snapshotApplier;
+    // The part of the log buffer that the messages stepped in this iteration have reserved.
+    private long steppedBytes;
     private int snapshotsInFlight;
     private boolean proposalsPaused;
     // Whether the read-index round in flight was started while no leader was reachable.
@@ -102,6 +106,7 @@ public final class RaftLoop implements EventLoop {
      * @param raft a new node from which no Ready has been taken
      * @param conf the initial configuration
      * @param applied the position of the state store
+     * @param logBuffer accounts for the entries that are not durable yet
      * @param diskMonitor notified when the log runs out of space
      * @param compactor compacts the log after checkpoints
      */
@@ -112,6 +117,7 @@ public final class RaftLoop implements EventLoop {
             ConfState conf,
             LogPosition applied,
             RaftLogStorage storage,
+            MemoryPool logBuffer,
             DiskSpaceMonitor diskMonitor,
             LogCompactor compactor,
             ReadIndexQueue reads,
@@ -131,9 +137,13 @@ public final class RaftLoop implements EventLoop {
         this.storage = storage;
         this.writes =
                 new LogWriteQueue(
-                        storage, diskMonitor, () -> mailbox.post(RaftEvent.Signal.WRITE_COMPLETED));
+                        storage,
+                        logBuffer,
+                        diskMonitor,
+                        () -> mailbox.post(RaftEvent.Signal.WRITE_COMPLETED));
         this.snapshotApplier =
                 new SnapshotApplier(storage, diskMonitor, writes, callbacks::install);
+        this.logBuffer = logBuffer;
         this.compactor = compactor;
         this.reads = reads;
         this.proposals = proposals;
@@ -242,6 +252,9 @@ public final class RaftLoop implements EventLoop {
             }
             advanceRaft();
             peers.flush();
+            // The write queue now accounts for the entries that Raft has accepted.
+            logBuffer.release(steppedBytes);
+            steppedBytes = 0;
             if (!stopping) {
                 return true;
             }
@@ -284,7 +297,10 @@ public final class RaftLoop implements EventLoop {
         switch (event) {
             case RaftEvent.Propose(PendingProposal proposal) -> waitingProposals.add(proposal);
             case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
-            case RaftEvent.Step(List<Message> messages) -> messages.forEach(this::stepPeerMessage);
+            case RaftEvent.Step step -> {
+                steppedBytes += step.heapBytes();
+                step.messages().forEach(this::stepPeerMessage);
+            }
             case RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot) ->
                     onSnapshotReceived(snapshot);
             case RaftEvent.SnapshotInstalled(LogPosition position) -> onSnapshotInstalled(position);
@@ -323,9 +339,7 @@ public final class RaftLoop implements EventLoop {
     private boolean step(Message message) {
         // On a full disk, entries would accumulate in memory. The leader resends them later, and
         // its heartbeats are still processed.
-        boolean carriesEntries =
-                message.type() == MessageType.PROP || message.type() == MessageType.APP;
-        if (carriesEntries && writes.isDiskFull()) {
+        if (RaftEvent.Step.writesLog(message) && writes.isDiskFull()) {
             return true;
         }
         try {

@@ -119,6 +119,7 @@ public final class ReadIndexQueue {
                             EtcdError.TIMEOUT_WAIT_APPLIED);
             round.waiters = failExpired(round.waiters, now);
         }
+        confirmedRounds.removeIf(round -> round.waiters.isEmpty());
     }
 
     /**

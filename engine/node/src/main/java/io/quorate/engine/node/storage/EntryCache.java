@@ -1,5 +1,6 @@
 package io.quorate.engine.node.storage;
 
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.raft.protocol.Entry;
 
 import java.util.ArrayList;
@@ -8,15 +9,21 @@ import java.util.List;
 
 /**
  * Caches log entries from their append until they are applied, so that apply and replication do not
- * read recent entries back from disk. A growable ring buffer of consecutive entries. Not
- * thread-safe.
+ * read recent entries back from disk. A growable ring buffer of consecutive entries, which evicts
+ * the oldest when it exceeds its size limit. Not thread-safe.
  */
 final class EntryCache {
     private static final int INITIAL_SLOTS = 1024;
 
+    private final long maxCachedBytes;
+    private long cachedBytes;
     private Entry[] slots = new Entry[INITIAL_SLOTS];
     private long firstIndex = 1;
     private long endIndex = 1;
+
+    EntryCache(long maxCachedBytes) {
+        this.maxCachedBytes = maxCachedBytes;
+    }
 
     /** Appends entries, replacing cached entries from the first new index onward. */
     void append(List<Entry> entries) {
@@ -25,7 +32,7 @@ final class EntryCache {
             clear(start);
         }
         for (long index = start; index < endIndex; index++) {
-            slots[slot(index)] = null;
+            remove(index);
         }
         endIndex = start;
         for (Entry entry : entries) {
@@ -34,6 +41,10 @@ final class EntryCache {
             }
             slots[slot(endIndex)] = entry;
             endIndex++;
+            cachedBytes += RaftMemory.heapBytes(entry);
+        }
+        while (cachedBytes > maxCachedBytes) {
+            remove(firstIndex++);
         }
     }
 
@@ -45,7 +56,7 @@ final class EntryCache {
     /** Evicts the entries up to and including the index. */
     void evictThrough(long index) {
         for (; firstIndex <= index && firstIndex < endIndex; firstIndex++) {
-            slots[slot(firstIndex)] = null;
+            remove(firstIndex);
         }
     }
 
@@ -75,7 +86,13 @@ final class EntryCache {
         return result;
     }
 
+    private void remove(long index) {
+        cachedBytes -= RaftMemory.heapBytes(get(index));
+        slots[slot(index)] = null;
+    }
+
     private void clear(long start) {
+        cachedBytes = 0;
         Arrays.fill(slots, null);
         firstIndex = start;
         endIndex = start;

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.storage;
 
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.engine.raft.protocol.Message;
@@ -36,7 +38,11 @@ import java.util.concurrent.CompletableFuture;
  * <p>Confined to the Raft thread.
  */
 public final class LogWriteQueue {
+    /** The heap size of a write and its responses, without the entries. */
+    private static final int WRITE_OVERHEAD_BYTES = 256;
+
     private final RaftLogStorage storage;
+    private final MemoryPool logBuffer;
     private final DiskSpaceMonitor diskMonitor;
     private final Runnable onCompletion;
     // Writes submitted to the log, oldest first, and writes not yet submitted.
@@ -52,11 +58,16 @@ public final class LogWriteQueue {
     /**
      * Creates an empty queue.
      *
+     * @param logBuffer charged for each write until it is durable
      * @param onCompletion called on any thread when a write completes, so that {@link
      *     #pollCompleted} should be called
      */
     public LogWriteQueue(
-            RaftLogStorage storage, DiskSpaceMonitor diskMonitor, Runnable onCompletion) {
+            RaftLogStorage storage,
+            MemoryPool logBuffer,
+            DiskSpaceMonitor diskMonitor,
+            Runnable onCompletion) {
+        this.logBuffer = logBuffer;
         this.storage = storage;
         this.diskMonitor = diskMonitor;
         this.onCompletion = onCompletion;
@@ -99,6 +110,7 @@ public final class LogWriteQueue {
     }
 
     private void add(Write write) {
+        logBuffer.forceAcquire(write.heapBytes());
         waitingWrites.add(write);
         submitWaiting();
     }
@@ -156,6 +168,7 @@ public final class LogWriteQueue {
         }
         oldestWrite.durableFuture.join();
         inFlightWrites.remove();
+        logBuffer.release(oldestWrite.heapBytes());
         writesWithEntries -= oldestWrite.entries.isEmpty() ? 0 : 1;
         submitWaiting();
         if (diskFull && isEmpty()) {
@@ -220,6 +233,10 @@ public final class LogWriteQueue {
             this.entries = entries;
             this.responses = responses;
             this.commit = commit;
+        }
+
+        private long heapBytes() {
+            return WRITE_OVERHEAD_BYTES + RaftMemory.heapBytes(entries);
         }
     }
 }

@@ -38,13 +38,13 @@ public final class RaftLogStorage implements LogStorage {
 
     private static final int HARD_STATE_BYTES = 3 * Long.BYTES;
 
-    private static final long SCAN_BATCH_BYTES = 4 << 20;
+    private static final long SCAN_BATCH_BYTES = 1 << 20;
 
     private final RaftLog log;
     private final LongConsumer bytesWritten;
     private final ConfState conf;
     private final OutgoingSnapshots snapshots;
-    private final EntryCache cache = new EntryCache();
+    private final EntryCache cache;
     // The hard state last written, or null if it is unknown after a rollback.
     private io.quorate.spi.storage.@Nullable HardState writtenHardState;
     private HardState latestHardState;
@@ -54,6 +54,7 @@ public final class RaftLogStorage implements LogStorage {
      * Creates the adapter.
      *
      * @param bytesWritten counts the bytes passed to the log, excluding the backend's own overhead
+     * @param cacheBytes the limit on cached entries; others are read from the log
      * @param appliedIndex the applied index of the state store, which is committed even if the
      *     stored commit index is lower
      * @param conf the configuration at that index
@@ -62,10 +63,12 @@ public final class RaftLogStorage implements LogStorage {
     public RaftLogStorage(
             RaftLog log,
             LongConsumer bytesWritten,
+            long cacheBytes,
             long appliedIndex,
             ConfState conf,
             OutgoingSnapshots snapshots) {
         this.log = log;
+        this.cache = new EntryCache(cacheBytes);
         this.bytesWritten = bytesWritten;
         this.snapshots = snapshots;
         this.conf = conf;

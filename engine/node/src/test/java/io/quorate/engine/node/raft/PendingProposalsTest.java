@@ -39,7 +39,7 @@ class PendingProposalsTest {
         proposals.close();
         assertFalse(proposal.future().isDone());
         assertEquals(0, proposals.count());
-        assertEquals(0, proposals.bytes());
+
         assertFalse(proposals.detach(proposal));
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.SimulatedLog;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -30,9 +31,11 @@ class LogWriteQueueTest {
                     new RaftLogStorage(
                             log,
                             bytes -> {},
+                            Long.MAX_VALUE,
                             0,
                             ConfState.EMPTY,
                             new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE)),
+                    MemoryPool.unlimited("raft"),
                     new DiskSpaceMonitor(1, List::of, alarm -> new CompletableFuture<>(), () -> {}),
                     () -> {});
 

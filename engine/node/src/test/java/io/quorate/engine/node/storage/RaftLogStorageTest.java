@@ -32,7 +32,7 @@ class RaftLogStorageTest {
 
     private final SimulatedLog log = new SimulatedLog();
     private final RaftLogStorage storage =
-            new RaftLogStorage(log, bytes -> {}, 0, ConfState.EMPTY, NO_SNAPSHOTS);
+            new RaftLogStorage(log, bytes -> {}, Long.MAX_VALUE, 0, ConfState.EMPTY, NO_SNAPSHOTS);
 
     @Test
     void commitIndexAloneIsNotWritten() {
@@ -83,7 +83,8 @@ class RaftLogStorageTest {
     void appliedIndexRaisesStoredCommitIndex() {
         append(entries(1, 9, 1), new HardState(1, 7, 2));
         var restartedStorage =
-                new RaftLogStorage(log, bytes -> {}, 5, ConfState.EMPTY, NO_SNAPSHOTS);
+                new RaftLogStorage(
+                        log, bytes -> {}, Long.MAX_VALUE, 5, ConfState.EMPTY, NO_SNAPSHOTS);
         assertEquals(new HardState(1, 7, 5), restartedStorage.initialState().hardState());
     }
 
@@ -95,7 +96,8 @@ class RaftLogStorageTest {
         }
         append(entries, new HardState(1, 7, 2));
         var restartedStorage =
-                new RaftLogStorage(log, bytes -> {}, 0, ConfState.EMPTY, NO_SNAPSHOTS);
+                new RaftLogStorage(
+                        log, bytes -> {}, Long.MAX_VALUE, 0, ConfState.EMPTY, NO_SNAPSHOTS);
         assertEquals(new HardState(1, 7, 5), restartedStorage.initialState().hardState());
     }
 

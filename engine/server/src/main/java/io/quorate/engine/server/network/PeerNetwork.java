@@ -1,6 +1,7 @@
 package io.quorate.engine.server.network;
 
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.TlsContexts;
@@ -43,6 +44,7 @@ public final class PeerNetwork implements TransportFactory {
     private final List<MemberUrl> tcpUrls;
     private final List<MemberUrl> unixUrls;
     private final boolean reusePort;
+    private final long sendQueueBytes;
     private final ServerTls serverTls;
     private final MetricRegistry metrics;
     private final HttpFallback httpFallback;
@@ -58,6 +60,7 @@ public final class PeerNetwork implements TransportFactory {
     @Inject
     PeerNetwork(
             ServerConfig config,
+            MemoryBudget memory,
             PluginRegistry plugins,
             DataDirectory directory,
             ServerTls serverTls,
@@ -74,6 +77,11 @@ public final class PeerNetwork implements TransportFactory {
                             .formatted(unixUrls.getFirst(), provider.name()));
         }
         this.reusePort = config.hostOptions().reusePort();
+        // Raft's flow control normally keeps a queue well below this limit.
+        this.sendQueueBytes =
+                Math.max(
+                        memory.raft().capacityBytes() / 2,
+                        Math.max(4L << 20, 3L * config.limits().maxRequestBytes()));
         this.serverTls = serverTls;
         this.metrics = metrics;
         this.httpFallback = httpFallback;
@@ -146,6 +154,11 @@ public final class PeerNetwork implements TransportFactory {
         @Override
         public String version() {
             return ServerVersion.ETCD;
+        }
+
+        @Override
+        public long sendQueueBytes() {
+            return sendQueueBytes;
         }
 
         @Override

@@ -23,6 +23,8 @@ public enum EtcdError {
     CANCELED(1, "etcdserver: request canceled"),
     WATCH_CANCELED(1, "etcdserver: watch canceled"),
     TOO_MANY_REQUESTS(2, "etcdserver: too many requests"),
+    /** A share of the memory budget is exhausted. Nothing was proposed. */
+    OVERLOADED(8, "etcdserver: too many requests"),
     NO_LEADER(14, "etcdserver: no leader"),
     NOT_LEADER(9, "etcdserver: not leader"),
     LEADER_CHANGED(14, "etcdserver: leader changed"),

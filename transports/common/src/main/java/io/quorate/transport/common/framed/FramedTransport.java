@@ -77,7 +77,7 @@ public final class FramedTransport implements Transport {
             Settings pluginSettings,
             TransportHandler handler,
             PipeFactory pipeFactory) {
-        TransportSettings settings = TransportSettings.of(pluginSettings);
+        TransportSettings settings = TransportSettings.of(pluginSettings, env.sendQueueBytes());
         PeerListeners listeners = new PeerListeners(env, settings);
         FramedTransport transport =
                 new FramedTransport(env, settings, handler, pipeFactory, listeners);

@@ -7,11 +7,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToLongFunction;
 
 /**
  * A counting semaphore of bytes. It allocates nothing; callers reserve what they are about to
@@ -29,6 +31,8 @@ public final class MemoryPool {
 
     /** In arrival order. Guarded by itself. */
     private final Set<Waiter> waiters = new LinkedHashSet<>();
+
+    private final List<MemoryPool> partitions = new CopyOnWriteArrayList<>();
 
     private volatile int waiterCount;
 
@@ -50,6 +54,16 @@ public final class MemoryPool {
     /** Returns a pool that grants every reservation. */
     public static MemoryPool unlimited(String name) {
         return new MemoryPool(name, Long.MAX_VALUE / 2);
+    }
+
+    /**
+     * Returns a new pool whose usage, waiters and rejections are reported as part of this pool's.
+     * Its capacity is independent: the caller divides the share.
+     */
+    public MemoryPool partition(long partitionCapacityBytes) {
+        var partition = new MemoryPool(name, partitionCapacityBytes);
+        partitions.add(partition);
+        return partition;
     }
 
     /** Reserves bytes if they fit and no other reservation is waiting. Never blocks. */
@@ -126,17 +140,21 @@ public final class MemoryPool {
     }
 
     public long usedBytes() {
-        return usedBytes.get();
+        return usedBytes.get() + sumOfPartitions(MemoryPool::usedBytes);
     }
 
     /** Returns the number of reservations that are waiting. */
     public int waiterCount() {
-        return waiterCount;
+        return waiterCount + (int) sumOfPartitions(MemoryPool::waiterCount);
     }
 
     /** Returns the number of calls to {@link #recordRejection}. */
     public long rejectionCount() {
-        return rejections.sum();
+        return rejections.sum() + sumOfPartitions(MemoryPool::rejectionCount);
+    }
+
+    private long sumOfPartitions(ToLongFunction<MemoryPool> figure) {
+        return partitions.isEmpty() ? 0 : partitions.stream().mapToLong(figure).sum();
     }
 
     private boolean tryAdd(long bytes) {

@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
@@ -19,13 +20,18 @@ import java.util.function.LongFunction;
  * first failed renewal ends the stream, after the responses that precede it.
  *
  * <p>Backpressure: no further request is read while that limit is reached or the client does not
- * read its responses.
+ * read its responses. One renewal is always allowed; each further one needs memory from a pool that
+ * all streams share.
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /** Allows 10,000 renewals per second at a round-trip time of 100 ms to the leader. */
     static final int MAX_IN_FLIGHT = 1024;
 
+    /** The heap size of a renewal in flight. */
+    static final int RENEWAL_BYTES = 512;
+
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> observer;
+    private final MemoryPool pool;
     private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renewLease;
 
     /**
@@ -39,7 +45,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     // Guarded by this, as are the calls to the observer.
     private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
-    private int freedSlots;
+    private int reservedSlots;
+    private boolean requested = true;
     private boolean halfClosed;
     private boolean ended;
 
@@ -56,13 +63,15 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
      */
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> observer,
+            MemoryPool pool,
             LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renewLease) {
         this.observer = observer;
+        this.pool = pool;
         this.renewLease = renewLease;
         observer.setOnCancelHandler(this::end);
         observer.setOnReadyHandler(this::sendResponses);
         observer.disableAutoRequest();
-        observer.request(MAX_IN_FLIGHT);
+        observer.request(1);
     }
 
     @Override
@@ -76,7 +85,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             response = CompletableFuture.failedFuture(failure);
         }
         synchronized (this) {
+            requested = false;
             inFlight.add(response);
+            if (!response.isDone()) requestNext();
         }
         // On the leader, most renewals complete immediately and need no thread hand-off.
         if (response.isDone()) sendResponses();
@@ -100,6 +111,12 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     private synchronized void end() {
         ended = true;
+        // The renewals continue without the stream.
+        long bytes = (long) reservedSlots * RENEWAL_BYTES;
+        var unused =
+                CompletableFuture.allOf(inFlight.toArray(CompletableFuture<?>[]::new))
+                        .whenComplete((done, failure) -> pool.release(bytes));
+        reservedSlots = 0;
         inFlight.clear();
     }
 
@@ -117,17 +134,29 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (halfClosed && inFlight.isEmpty()) {
             end();
             observer.onCompleted();
-        } else if (freedSlots > 0 && observer.isReady()) {
-            int requestCount = freedSlots;
-            freedSlots = 0;
-            observer.request(requestCount);
+        } else {
+            requestNext();
         }
+    }
+
+    /** Releases unused memory, and reads the next request if there is room for its renewal. */
+    private synchronized void requestNext() {
+        if (reservedSlots > inFlight.size()) {
+            pool.release((long) (reservedSlots - inFlight.size()) * RENEWAL_BYTES);
+            reservedSlots = inFlight.size();
+        }
+        if (ended || requested || inFlight.size() >= MAX_IN_FLIGHT || !observer.isReady()) return;
+        if (reservedSlots < inFlight.size()) {
+            if (!pool.tryAcquire(RENEWAL_BYTES)) return;
+            reservedSlots++;
+        }
+        requested = true;
+        observer.request(1);
     }
 
     private void sendCompletedRenewals() {
         while (!inFlight.isEmpty() && inFlight.peek().isDone()) {
             observer.onNext(inFlight.remove().join());
-            freedSlots++;
         }
     }
 }

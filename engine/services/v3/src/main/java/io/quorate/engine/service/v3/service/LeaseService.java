@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.LeaseGrpc;
@@ -36,11 +37,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final Node node;
     private final AuthInterceptor authenticator;
     private final Responses responses;
+    private final MemoryPool pipelinedRenewals;
 
     public LeaseService(Node node, AuthInterceptor authenticator, Responses responses) {
         this.node = node;
         this.authenticator = authenticator;
         this.responses = responses;
+        MemoryPool connections = node.memory().connections();
+        this.pipelinedRenewals = connections.partition(connections.capacityBytes() / 16);
     }
 
     @Override
@@ -79,7 +83,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
             StreamObserver<LeaseKeepAliveResponse> observer) {
         return new KeepAliveStream(
-                (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer, this::renew);
+                (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
+                pipelinedRenewals,
+                this::renew);
     }
 
     @Override

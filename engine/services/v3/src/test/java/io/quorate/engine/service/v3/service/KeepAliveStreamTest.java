@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.engine.state.model.EtcdError;
@@ -28,9 +29,11 @@ class KeepAliveStreamTest {
 
     private final RecordingObserver observer = new RecordingObserver();
     private final List<CompletableFuture<LeaseKeepAliveResponse>> renewals = new ArrayList<>();
+    private final MemoryPool pool = new MemoryPool("connections", 1 << 20);
     private final KeepAliveStream stream =
             new KeepAliveStream(
                     observer,
+                    pool,
                     id -> {
                         if (id == FORBIDDEN_LEASE_ID) throw EtcdError.PERMISSION_DENIED.exception();
                         renewals.add(new CompletableFuture<>());
@@ -71,12 +74,34 @@ class KeepAliveStreamTest {
         completeRenewal(0);
         assertEquals(0L, observer.sent.take());
         observer.onReadyHandler.run();
-        assertEquals(KeepAliveStream.MAX_IN_FLIGHT - 1, observer.demand.availablePermits());
+        assertEquals(0, observer.demand.availablePermits());
 
         observer.ready = true;
         observer.onReadyHandler.run();
 
-        assertEquals(KeepAliveStream.MAX_IN_FLIGHT, observer.demand.availablePermits());
+        assertEquals(1, observer.demand.availablePermits());
+    }
+
+    @Test
+    void oneRenewalAtATimeRunsWhileThePoolIsFull() throws InterruptedException {
+        pool.forceAcquire(pool.capacityBytes());
+        for (int id = 0; id < 3; id++) {
+            sendRequest(id);
+            assertEquals(0, observer.demand.availablePermits());
+            completeRenewal(id);
+            assertEquals((long) id, observer.sent.take());
+        }
+    }
+
+    @Test
+    void canceledStreamHoldsItsMemoryUntilItsRenewalsComplete() {
+        sendRequest(0);
+        sendRequest(1);
+        stream.onError(Status.CANCELLED.asException());
+        completeRenewal(0);
+        assertEquals(2 * KeepAliveStream.RENEWAL_BYTES, pool.usedBytes());
+        completeRenewal(1);
+        assertEquals(0, pool.usedBytes());
     }
 
     @Test
