@@ -88,6 +88,16 @@ compaction       puts before and during the compaction of --keys (500000) revisi
 defragmentation  puts before and during the defragmentation of --keys (400000)
 disk-stall       reads and puts while some fsyncs take a second; requires strace
 
+Memory scenarios; set the limit with --server-flag --memory-limit=512MiB:
+overload         large lists, deletes, puts, watches and v2 requests at once, on --keys
+                 (1000000) small keys, for --duration (600); then kill -9 and restart
+list             --clients (16) concurrent lists of --keys (50000) with --value-bytes (4000)
+key-capacity     writes 16-byte keys with --value-bytes (100) until the member rejects them
+connection-capacity
+                 opens up to --watchers (19000) connections with one idle watch each
+footprint        500 puts per second for --duration (60) on three members that hold --keys
+                 (25000) with --value-bytes (4000)
+
 Options of all scenarios:
   --server-flag FLAG  flag passed to every server; repeatable
   --busy-loops N      spinning threads that compete with the servers for CPU (none)

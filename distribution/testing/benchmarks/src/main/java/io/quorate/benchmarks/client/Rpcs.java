@@ -10,12 +10,14 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
+import io.quorate.api.proto.WatchGrpc;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +42,15 @@ public final class Rpcs {
             GrpcConnections.unaryMethod(MaintenanceGrpc.getHashKVMethod().getFullMethodName());
     public static final MethodDescriptor<byte[], byte[]> MEMBER_ADD =
             GrpcConnections.unaryMethod(ClusterGrpc.getMemberAddMethod().getFullMethodName());
+
+    public static final MethodDescriptor<byte[], byte[]> WATCH =
+            GrpcConnections.bidiStreamingMethod(WatchGrpc.getWatchMethod().getFullMethodName());
+    public static final MethodDescriptor<byte[], byte[]> LEASE_GRANT =
+            GrpcConnections.unaryMethod(LeaseGrpc.getLeaseGrantMethod().getFullMethodName());
+
+    /** The keepalive stream, used for a single renewal. */
+    public static final MethodDescriptor<byte[], byte[]> LEASE_KEEP_ALIVE =
+            GrpcConnections.unaryMethod(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName());
 
     private static final int TIMEOUT_SECONDS = 60;
     private static final int POPULATE_CONCURRENCY = 256;

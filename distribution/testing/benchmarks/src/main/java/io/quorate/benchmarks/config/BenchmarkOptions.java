@@ -37,7 +37,12 @@ public final class BenchmarkOptions {
         CATCH_UP(1, 1_000_000, 64, 1, 1),
         COMPACTION(1, 500_000, 16, 3, 10),
         DEFRAGMENTATION(1, 400_000, 16, 3, 10),
-        DISK_STALL(1, 10_000, 16, 3, 10);
+        DISK_STALL(1, 10_000, 16, 3, 10),
+        OVERLOAD(1, 1_000_000, 1, 1, 600),
+        LIST(1, 50_000, 16, 1, 1),
+        KEY_CAPACITY(1, 10_000_000, 1, 1, 1),
+        CONNECTION_CAPACITY(1, 10_000, 1, 1, 1),
+        FOOTPRINT(1, 25_000, 1, 1, 60);
 
         private final int rounds;
         private final int keys;
@@ -55,7 +60,7 @@ public final class BenchmarkOptions {
 
         private int defaultMembers() {
             return switch (this) {
-                case STEADY, RESTART, GAP, IDLE, FAILOVER -> 3;
+                case STEADY, RESTART, GAP, IDLE, FAILOVER, OVERLOAD, FOOTPRINT -> 3;
                 default -> 1;
             };
         }
@@ -66,6 +71,14 @@ public final class BenchmarkOptions {
                 case STEADY -> List.of(100, 500, 2_000);
                 case RESTART, GAP -> List.of(500);
                 default -> List.of(0);
+            };
+        }
+
+        private String defaultValueBytes() {
+            return switch (this) {
+                case LIST, FOOTPRINT -> "4000";
+                case KEY_CAPACITY -> "100";
+                default -> "256";
             };
         }
 
@@ -169,7 +182,7 @@ public final class BenchmarkOptions {
                     "restart sends requests to all members; remove --target");
         }
         workloads = workloads(lastValue("--workloads").orElse(mode.defaultWorkloads()));
-        watchers = intListOption("--watchers", "1000");
+        watchers = intListOption("--watchers", mode == Mode.CONNECTION_CAPACITY ? "19000" : "1000");
         leases = intOption("--leases", 1_000);
         warmUp = Duration.ofSeconds(intOption("--warm-up", mode.warmUpSeconds));
         duration = Duration.ofSeconds(intOption("--duration", mode.durationSeconds));
@@ -200,7 +213,7 @@ public final class BenchmarkOptions {
                 mode == Mode.FSYNCS ? "1,10,100,1000" : String.valueOf(mode.clients);
         int keys = lastValue("--keys").isEmpty() ? mode.keys : intOption("--keys", 0);
         for (int keyBytes : intListOption("--key-bytes", "16")) {
-            for (int valueBytes : intListOption("--value-bytes", "256")) {
+            for (int valueBytes : intListOption("--value-bytes", mode.defaultValueBytes())) {
                 for (int clients : intListOption("--clients", defaultClients)) {
                     for (int connections : intListOption("--connections", "4")) {
                         for (int rate : rates()) {
@@ -375,7 +388,7 @@ public final class BenchmarkOptions {
                 + switch (mode) {
                     case LOAD ->
                             profiles.size() * workloads.size() * windowSeconds + populateSeconds;
-                    case GAP -> windowSeconds + members * populateSeconds;
+                    case GAP, OVERLOAD, FOOTPRINT -> windowSeconds + members * populateSeconds;
                     case JSON ->
                             profiles.size() * workloads.size() * 2 * windowSeconds
                                     + populateSeconds;
@@ -387,7 +400,8 @@ public final class BenchmarkOptions {
                             profiles.size() * V2LoadGenerator.Kind.values().length * windowSeconds
                                     + 10 * populateSeconds;
                     case NEIGHBOUR -> warmUp.toSeconds() + 10 * duration.toSeconds();
-                    case SNAPSHOT -> windowSeconds + populateSeconds;
+                    case CONNECTION_CAPACITY -> 10;
+                    case SNAPSHOT, LIST, KEY_CAPACITY -> windowSeconds + populateSeconds;
                     case START, MEMORY ->
                             2.5 * populateSeconds
                                     + idleDuration.toSeconds() * (populateSeconds == 0 ? 1 : 2)

@@ -27,6 +27,11 @@ public record ProcessStats(long pid) {
         return statusBytes("VmHWM:");
     }
 
+    /** Returns the resident memory that is not backed by a file, in bytes. */
+    long anonymousBytes() throws IOException {
+        return statusBytes("RssAnon:");
+    }
+
     private long statusBytes(String field) throws IOException {
         for (String line : Files.readAllLines(procFile("status"))) {
             if (line.startsWith(field)) {

@@ -10,8 +10,8 @@ import io.quorate.benchmarks.timing.Sleep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /**
@@ -24,7 +24,7 @@ public final class ServerCluster implements AutoCloseable {
     private final List<String> flags;
     private final Path directory;
     private final List<ServerProcess.Member> members;
-    private final List<ServerProcess> processes = new ArrayList<>();
+    private final List<ServerProcess> processes = new CopyOnWriteArrayList<>();
     private final int initialMembers;
 
     /** Bootstraps a cluster and waits until every member is ready. */
@@ -95,6 +95,22 @@ public final class ServerCluster implements AutoCloseable {
     public void restart(int index) throws IOException {
         processes.set(index, startMember(index));
         processes.get(index).awaitReady();
+    }
+
+    /** Kills all members with SIGKILL, starts them again, and waits until they are ready. */
+    public void killAndRestartAll() throws IOException {
+        for (ServerProcess process : processes) process.kill();
+        for (int i = 0; i < processes.size(); i++) processes.set(i, startMember(i));
+        for (ServerProcess process : processes) process.awaitReady();
+    }
+
+    /** Returns the number of members that have been started. */
+    public int size() {
+        return processes.size();
+    }
+
+    public boolean allAlive() {
+        return processes.stream().allMatch(ServerProcess::isAlive);
     }
 
     public ServerProcess process(int index) {

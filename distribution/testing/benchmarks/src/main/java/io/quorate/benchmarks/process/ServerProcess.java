@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /** A member that runs in its own process and data directory. */
 public final class ServerProcess implements AutoCloseable {
     private static final String READY_MESSAGE = "ready to serve client requests";
-    private static final int TIMEOUT_SECONDS = 60;
+    private static final int TIMEOUT_SECONDS = 180;
     private static final int LOG_TAIL_LINES = 30;
 
     private final String name;
@@ -141,7 +141,7 @@ public final class ServerProcess implements AutoCloseable {
         if (logTail.size() > LOG_TAIL_LINES) logTail.removeFirst();
     }
 
-    private synchronized String logTailText() {
+    synchronized String logTailText() {
         return String.join(System.lineSeparator(), logTail);
     }
 
@@ -187,6 +187,11 @@ public final class ServerProcess implements AutoCloseable {
     /** Returns the peak resident set size in bytes. */
     long peakResidentBytes() throws IOException {
         return stats().peakResidentBytes();
+    }
+
+    /** Returns the resident memory that is not backed by a file, in bytes. */
+    long anonymousBytes() throws IOException {
+        return stats().anonymousBytes();
     }
 
     private ProcessStats stats() {

@@ -74,6 +74,11 @@ public final class BenchmarkRunner {
             case CATCH_UP -> CatchUpScenario::measure;
             case COMPACTION -> MaintenanceScenario.COMPACTION;
             case DEFRAGMENTATION -> MaintenanceScenario.DEFRAGMENTATION;
+            case OVERLOAD -> OverloadScenario::measure;
+            case LIST -> CapacityScenarios::measureLists;
+            case KEY_CAPACITY -> CapacityScenarios::measureKeys;
+            case CONNECTION_CAPACITY -> CapacityScenarios::measureConnections;
+            case FOOTPRINT -> CapacityScenarios::measureFootprint;
             case DISK_STALL -> DiskStallScenario::measure;
         };
     }

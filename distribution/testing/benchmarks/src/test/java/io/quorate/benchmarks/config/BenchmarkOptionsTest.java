@@ -53,8 +53,8 @@ final class BenchmarkOptionsTest {
         for (BenchmarkOptions.Mode mode : BenchmarkOptions.Mode.values()) {
             BenchmarkOptions options = parse(mode.command() + " --server a=b");
             assertEquals(mode, options.mode());
-            // The gap scenario's measurement window alone is ten minutes.
-            int maxSeconds = mode == BenchmarkOptions.Mode.GAP ? 900 : 600;
+            // The measurement window alone can be ten minutes.
+            int maxSeconds = options.duration().toMinutes() == 10 ? 900 : 600;
             assertTrue(
                     options.estimatedRoundSeconds() > 0
                             && options.estimatedRoundSeconds() < maxSeconds,

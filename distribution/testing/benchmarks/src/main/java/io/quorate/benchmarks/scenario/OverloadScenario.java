@@ -1,0 +1,298 @@
+package io.quorate.benchmarks.scenario;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseKeepAliveRequest;
+import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.benchmarks.client.DiscardingCall;
+import io.quorate.benchmarks.client.GrpcConnections;
+import io.quorate.benchmarks.client.Rpcs;
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.MemorySampler;
+import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.timing.Sleep;
+import io.quorate.benchmarks.workload.PrefixData;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Runs many memory-intensive workloads at the same time, all against one follower, and then kills
+ * and restarts the cluster. Requests may be delayed or rejected, but no member should exit, no
+ * election should occur and no lease should expire.
+ */
+final class OverloadScenario {
+
+    private static final PrefixData LISTED = new PrefixData("list/", 6_000, 10_000);
+    private static final PrefixData DELETED = new PrefixData("delete/", 1_400, 100_000);
+    private static final PrefixData LARGE_VALUES = new PrefixData("large/", 64, 1 << 20);
+    private static final PrefixData UNCHANGED = new PrefixData("idle/", 0, 1);
+
+    private static final int IDLE_CONNECTIONS = 2_000;
+    private static final int LEASES = 10;
+    private static final int LEASE_TTL_SECONDS = 10;
+    private static final int TIMEOUT_MILLIS = 30_000;
+    private static final byte[] V2_VALUE = formBody(80_000);
+    private static final byte[] V2_LARGE_VALUE = formBody(9_000_000);
+
+    /** One iteration of a client's loop. */
+    private interface Operation {
+        void run(int client) throws IOException;
+    }
+
+    private record Counts(AtomicInteger completed, AtomicInteger failed) {}
+
+    private final int port;
+    private final GrpcConnections connections;
+    private final long endNanos;
+    private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
+    private final Map<String, Counts> countsByWorkload = new LinkedHashMap<>();
+    private final Set<Long> lostLeases = ConcurrentHashMap.newKeySet();
+    private final Set<String> loggedFailures = ConcurrentHashMap.newKeySet();
+
+    /** The revision that the next compaction uses, and from which unsynced watchers start. */
+    private volatile long oldRevision = 1;
+
+    private OverloadScenario(int port, GrpcConnections connections, long endNanos) {
+        this.port = port;
+        this.connections = connections;
+        this.endNanos = endNanos;
+    }
+
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        String name = server.name();
+        try (ServerCluster cluster = new ServerCluster(options, server);
+                MemorySampler memory = new MemorySampler(cluster)) {
+            int port = cluster.process((cluster.awaitLeader() + 1) % cluster.size()).clientPort();
+            try (GrpcConnections connections = new GrpcConnections(port, 8)) {
+                Channel channel = connections.channelFor(0);
+                LISTED.write(connections);
+                new PrefixData("key/", options.profile().keys(), 100).write(connections);
+                long term = Rpcs.status(channel).getRaftTerm();
+
+                var scenario =
+                        new OverloadScenario(
+                                port,
+                                connections,
+                                System.nanoTime() + options.duration().toNanos());
+                scenario.run();
+                scenario.countsByWorkload.forEach((workload, counts) -> {
+                    report.add(name, workload, "", Report.Metric.COMPLETED, counts.completed.get());
+                    report.add(name, workload, "", Report.Metric.FAILED, counts.failed.get());
+                });
+                memory.addTo(report, name, "overload", "");
+                if (cluster.allAlive()) {
+                    report.add(
+                            name,
+                            "overload",
+                            "",
+                            Report.Metric.LOST_LEASES,
+                            scenario.lostLeases.size());
+                    report.add(
+                            name,
+                            "overload",
+                            "",
+                            Report.Metric.ELECTIONS,
+                            Rpcs.status(channel).getRaftTerm() - term);
+                }
+            }
+            CapacityScenarios.measureRestart(cluster, memory, server, report, "");
+        }
+    }
+
+    /** Runs all workloads until the end time. */
+    private void run() throws IOException {
+        List<DiscardingCall> idleWatches = new ArrayList<>();
+        try (clients) {
+            for (int i = 0; i < IDLE_CONNECTIONS; i++) {
+                idleWatches.add(
+                        new DiscardingCall(
+                                port, Rpcs.WATCH, UNCHANGED.watchRequest(0), TIMEOUT_MILLIS));
+                idleWatches.getLast().skipMessage();
+            }
+            for (int id = 1; id <= LEASES; id++) {
+                var grant =
+                        LeaseGrantRequest.newBuilder().setID(id).setTTL(LEASE_TTL_SECONDS).build();
+                Rpcs.call(connections.channelFor(0), Rpcs.LEASE_GRANT, grant.toByteArray());
+            }
+            start(
+                    "lease renewal",
+                    LEASES,
+                    LEASE_TTL_SECONDS * 1000 / 3,
+                    client -> renewLease(client + 1));
+            start("list of 60 MB", 16, 2_000, _ -> list());
+            start("delete of 140 MB with prev_kv", 1, 2_000, _ -> writeAndDelete());
+            start("prev_kv watcher of that delete", 1, 0, _ -> watchDelete());
+            start("put of 1 MiB", LARGE_VALUES.keys(), 10_000, this::putLargeValue);
+            start("unsynced watcher", 100, 1_000, _ -> watchFromOldRevision());
+            start("write Txn with 100 ranges", 1, 5_000, _ -> txnWithRanges());
+            start("v2 overwrite of 80 kB", 1, 20, _ -> putV2(V2_VALUE));
+            start("oversized v2 body, always rejected", 32, 10_000, _ -> putV2(V2_LARGE_VALUE));
+            start("compaction", 1, 10_000, _ -> compact());
+        } finally {
+            for (DiscardingCall watch : idleWatches) watch.close();
+        }
+    }
+
+    private void start(String workload, int clientCount, int pauseMillis, Operation operation) {
+        Counts counts = new Counts(new AtomicInteger(), new AtomicInteger());
+        countsByWorkload.put(workload, counts);
+        for (int i = 0; i < clientCount; i++) {
+            int client = i;
+            clients.execute(() -> {
+                do {
+                    try {
+                        operation.run(client);
+                        counts.completed.incrementAndGet();
+                    } catch (IOException | RuntimeException e) {
+                        counts.failed.incrementAndGet();
+                        String failure = workload + " failed: " + e;
+                        if (loggedFailures.add(failure.replaceAll("\\d", ""))) {
+                            System.err.println(failure);
+                        }
+                        pause(500);
+                    }
+                    pause(pauseMillis);
+                } while (isRunning());
+            });
+        }
+    }
+
+    private boolean isRunning() {
+        return System.nanoTime() - endNanos < 0;
+    }
+
+    private void pause(long millis) {
+        Sleep.millis(Math.min(millis, (endNanos - System.nanoTime()) / 1_000_000 + 1));
+    }
+
+    private void renewLease(long id) throws IOException {
+        byte[] request = LeaseKeepAliveRequest.newBuilder().setID(id).build().toByteArray();
+        byte[] response = Rpcs.call(connections.channelFor(0), Rpcs.LEASE_KEEP_ALIVE, request);
+        if (LeaseKeepAliveResponse.parseFrom(response).getTTL() <= 0) lostLeases.add(id);
+    }
+
+    private void list() throws IOException {
+        requireSize(call(Rpcs.RANGE, LISTED.listRequest(0).toByteArray()), LISTED.bytes());
+    }
+
+    /** Retries rejected writes, as a client would, so that the deletion is always reached. */
+    private void writeAndDelete() throws IOException {
+        for (long group = 0; group * DELETED.keysPerTxn() < DELETED.keys(); ) {
+            try {
+                Rpcs.call(connections.channelFor(1), Rpcs.TXN, DELETED.writeRequest(group));
+                group++;
+            } catch (StatusRuntimeException e) {
+                if (!isRunning()) throw e;
+                pause(100);
+            }
+        }
+        requireSize(call(Rpcs.DELETE, DELETED.deleteRequest()), DELETED.bytes());
+    }
+
+    /** Reads events until it has received those of a deletion. */
+    private void watchDelete() throws IOException {
+        try (var watch =
+                new DiscardingCall(port, Rpcs.WATCH, DELETED.watchRequest(0), TIMEOUT_MILLIS)) {
+            long size;
+            do {
+                size = watch.skipMessage();
+            } while (size < DELETED.bytes());
+        }
+    }
+
+    private void putLargeValue(int client) {
+        Rpcs.call(connections.channelFor(client), Rpcs.PUT, LARGE_VALUES.putRequest(client));
+    }
+
+    /** Starts a watch in the past, reads its first events, and then stalls. */
+    private void watchFromOldRevision() throws IOException {
+        try (var watch =
+                new DiscardingCall(
+                        port, Rpcs.WATCH, DELETED.watchRequest(oldRevision), TIMEOUT_MILLIS)) {
+            watch.skipMessage();
+            watch.skipMessage();
+            pause(10_000);
+        }
+    }
+
+    private void txnWithRanges() throws IOException {
+        var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("txn"));
+        var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
+        for (int i = 0; i < 100; i++) {
+            txn.addSuccess(RequestOp.newBuilder().setRequestRange(LISTED.listRequest(200)));
+        }
+        requireSize(call(Rpcs.TXN, txn.build().toByteArray()), 100L * 200 * LISTED.valueBytes());
+    }
+
+    private void putV2(byte[] body) throws IOException {
+        URI uri = URI.create("http://127.0.0.1:" + port + "/v2/keys/overload");
+        var connection = (HttpURLConnection) uri.toURL().openConnection();
+        connection.setRequestMethod("PUT");
+        connection.setRequestProperty("Content-Type", "application/x-www-form-urlencoded");
+        connection.setFixedLengthStreamingMode(body.length);
+        connection.setReadTimeout(TIMEOUT_MILLIS);
+        connection.setDoOutput(true);
+        try (OutputStream out = connection.getOutputStream()) {
+            out.write(body);
+        }
+        int status = connection.getResponseCode();
+        try (InputStream in =
+                status < 400 ? connection.getInputStream() : connection.getErrorStream()) {
+            if (in != null) in.transferTo(OutputStream.nullOutputStream());
+        }
+        if (status >= 400) throw new IOException("HTTP status " + status);
+    }
+
+    private static byte[] formBody(int valueBytes) {
+        return ("value=" + "x".repeat(valueBytes)).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Compacts to the revision of the previous iteration, as Kubernetes does. */
+    private void compact() {
+        Channel channel = connections.channelFor(0);
+        long compactRevision = oldRevision;
+        oldRevision = Rpcs.revision(channel, true);
+        Rpcs.call(
+                channel,
+                Rpcs.COMPACT,
+                CompactionRequest.newBuilder().setRevision(compactRevision).build().toByteArray());
+    }
+
+    /** Sends a request on a new connection, and returns the size of the response. */
+    private long call(MethodDescriptor<byte[], byte[]> method, byte[] request) throws IOException {
+        try (var call = new DiscardingCall(port, method, request, TIMEOUT_MILLIS)) {
+            return call.skipMessage();
+        }
+    }
+
+    private static void requireSize(long bytes, long minBytes) throws IOException {
+        if (bytes < minBytes) {
+            throw new IOException(
+                    "the response has " + bytes + " bytes, expected more than " + minBytes);
+        }
+    }
+}
