@@ -11,6 +11,7 @@ import io.quorate.engine.state.model.EtcdException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -37,6 +38,9 @@ import java.util.function.Supplier;
  */
 public final class Authentication {
     private static final long PURGE_INTERVAL_NANOS = 1_000_000_000;
+
+    /** The maximum number of callers that wait for a login. Anyone can present such a token. */
+    static final int MAX_WAITERS = 4096;
 
     private final StateMachine state;
     private final TokenProvider tokenProvider;
@@ -75,6 +79,7 @@ public final class Authentication {
      *
      * @param state the state machine, at its current applied position
      * @param tokenConfig the type of token that this member issues
+     * @param maxTokenBytes the heap that tokens may retain
      * @param nanoTime a monotonic clock
      * @param wallClock the clock for JWT expiry
      * @param maxWait how long a caller waits for this member to apply the login of its token
@@ -83,13 +88,14 @@ public final class Authentication {
     public Authentication(
             StateMachine state,
             TokenConfig tokenConfig,
+            long maxTokenBytes,
             LongSupplier nanoTime,
             InstantSource wallClock,
             Duration maxWait,
             Supplier<CompletableFuture<Void>> readIndex) {
         this(
                 state,
-                TokenProvider.of(tokenConfig, nanoTime, wallClock),
+                TokenProvider.of(tokenConfig, maxTokenBytes, nanoTime, wallClock),
                 nanoTime,
                 maxWait.toNanos(),
                 readIndex);
@@ -141,7 +147,8 @@ public final class Authentication {
      *
      * @return a future that fails with {@code INVALID_AUTH_TOKEN} if this member does not know the
      *     token; with {@code AUTH_OLD_REVISION} if it was issued before its user's password
-     *     changed, its user was deleted or auth was disabled; or with {@code STOPPED}
+     *     changed, its user was deleted or auth was disabled; or with {@code OVERLOADED} or {@code
+     *     STOPPED}
      */
     public CompletableFuture<Caller> resolveCaller(String token) {
         if (!state.auth().enabled()) {
@@ -187,9 +194,18 @@ public final class Authentication {
     private CompletableFuture<Void> awaitApplied(long index) {
         var waiter =
                 new Waiter(index, nanoTime.getAsLong() + maxWaitNanos, new CompletableFuture<>());
+        Waiter evicted = null;
         synchronized (waiters) {
             waiters.add(waiter);
             hasWaiters = true;
+            if (waiters.size() > MAX_WAITERS) {
+                // A genuine token refers to an index that is about to be applied.
+                evicted = Collections.max(waiters);
+                waiters.remove(evicted);
+            }
+        }
+        if (evicted != null) {
+            evicted.future.completeExceptionally(EtcdError.OVERLOADED.exception());
         }
         // Check after enqueuing, so that either this thread or the apply thread sees the other's
         // update.

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * JSON Web Tokens (RFC 7519), which any member with the key can verify without shared state. A
@@ -28,7 +29,8 @@ import java.util.concurrent.ConcurrentHashMap;
 final class JwtTokenProvider implements TokenProvider {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.auth");
 
-    private static final int MAX_CACHED_TOKENS = 4096;
+    /** The heap that a cached token retains, apart from its text and that of its claims. */
+    private static final int ENTRY_BYTES = 512;
 
     /**
      * Claims of tokens whose signature was valid. A token is checked for every request and every
@@ -36,11 +38,14 @@ final class JwtTokenProvider implements TokenProvider {
      */
     private final Map<String, Map<?, ?>> claimsCache = new ConcurrentHashMap<>();
 
+    private final AtomicLong cachedBytes = new AtomicLong();
+    private final long maxBytes;
     private final JwtKeys keys;
     private final Duration ttl;
     private final InstantSource wallClock;
 
-    JwtTokenProvider(JwtKeys keys, Duration ttl, InstantSource wallClock) {
+    JwtTokenProvider(JwtKeys keys, Duration ttl, long maxBytes, InstantSource wallClock) {
+        this.maxBytes = maxBytes;
         this.keys = keys;
         this.ttl = ttl;
         this.wallClock = wallClock;
@@ -97,7 +102,10 @@ final class JwtTokenProvider implements TokenProvider {
         if (claims == null) {
             throw new IllegalArgumentException("token is malformed: not a JSON object");
         }
-        if (claimsCache.size() >= MAX_CACHED_TOKENS) claimsCache.clear();
+        if (cachedBytes.addAndGet(ENTRY_BYTES + 2L * token.length()) > maxBytes) {
+            claimsCache.clear();
+            cachedBytes.set(0);
+        }
         claimsCache.put(token, claims);
         return claims;
     }

@@ -8,10 +8,12 @@ import org.springframework.security.crypto.bcrypt.BCrypt;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -21,7 +23,8 @@ import java.util.function.Supplier;
  *
  * <p>A hash deliberately takes about 100 ms of CPU time. It is therefore computed outside the apply
  * loop, on a small pool of platform threads, because CPU-bound virtual threads would starve the
- * others.
+ * others. Callers wait in FIFO order, and get {@code OVERLOADED} if too many are waiting or the
+ * wait takes too long.
  */
 public final class Passwords {
     public static final int DEFAULT_COST = 10;
@@ -34,9 +37,16 @@ public final class Passwords {
     /** bcrypt ignores bytes beyond this length. */
     private static final int MAX_PASSWORD_BYTES = 72;
 
+    private static final int MAX_WAITING_CALLERS = 1024;
+
+    /** A waiting caller holds the memory of its request, even if its client has given up. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(30);
+
     private final int cost;
     private final SecureRandom random = new SecureRandom();
     private final ExecutorService executor;
+    private final Semaphore idleThreads;
+    private final Semaphore admittedCallers;
 
     /**
      * Creates a hasher.
@@ -45,6 +55,13 @@ public final class Passwords {
      *     select the default of 10
      */
     public Passwords(int cost) {
+        this(
+                cost,
+                Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+                MAX_WAITING_CALLERS);
+    }
+
+    Passwords(int cost, int threadCount, int maxWaitingCallers) {
         boolean costIsValid = cost >= MIN_COST && cost <= MAX_COST;
         if (!costIsValid) {
             LOG.log(
@@ -61,7 +78,9 @@ public final class Passwords {
                             cost));
         }
         this.cost = costIsValid ? cost : DEFAULT_COST;
-        this.executor = newExecutor(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+        this.executor = newExecutor(threadCount);
+        this.idleThreads = new Semaphore(threadCount, true);
+        this.admittedCallers = new Semaphore(threadCount + maxWaitingCallers);
     }
 
     /** Creates a pool whose threads exit when idle, so that it needs no shutdown. */
@@ -96,9 +115,9 @@ public final class Passwords {
 
     /** Returns whether a password matches a hash. */
     public boolean matches(String password, byte[] hash) {
-        byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
-        String hashText = new String(hash, StandardCharsets.ISO_8859_1);
         return computeOnPool(() -> {
+            byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
+            String hashText = new String(hash, StandardCharsets.ISO_8859_1);
             try {
                 return BCrypt.checkpw(bytes, hashText);
             } catch (IllegalArgumentException invalidHash) {
@@ -108,7 +127,22 @@ public final class Passwords {
         });
     }
 
-    private <T> T computeOnPool(Supplier<T> work) {
-        return CompletableFuture.supplyAsync(work, executor).join();
+    <T> T computeOnPool(Supplier<T> work) {
+        if (!admittedCallers.tryAcquire()) throw EtcdError.OVERLOADED.exception();
+        try {
+            if (!idleThreads.tryAcquire(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS)) {
+                throw EtcdError.OVERLOADED.exception();
+            }
+            try {
+                return CompletableFuture.supplyAsync(work, executor).join();
+            } finally {
+                idleThreads.release();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw EtcdError.CANCELED.exception();
+        } finally {
+            admittedCallers.release();
+        }
     }
 }

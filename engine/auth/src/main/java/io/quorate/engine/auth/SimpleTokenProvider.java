@@ -3,6 +3,10 @@ package io.quorate.engine.auth;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -13,7 +17,7 @@ import java.util.random.RandomGenerator;
 /**
  * Tokens that consist of random letters and a log index, such as {@code abcdefghijklmnop.42}. Every
  * member learns of a token by applying its login entry. It forgets the token after an idle timeout
- * measured by its own clock, or on restart.
+ * measured by its own clock, on restart, or when the tokens exceed their memory limit.
  *
  * <p>As in etcd, the index is that of the entry before the login. Each member derives the token
  * itself, so Quorate and etcd members of one cluster must agree on this.
@@ -28,17 +32,29 @@ final class SimpleTokenProvider implements TokenProvider {
      */
     private static final int SYNCS_PER_TTL = 10;
 
+    /** The heap that a token retains, apart from its user name. */
+    private static final int ENTRY_BYTES = 192;
+
+    /** Eviction delays the apply thread in proportion to this. It is enough for 170,000 tokens. */
+    private static final long MAX_BYTES = 32 << 20;
+
     private final Map<String, Entry> tokens = new ConcurrentHashMap<>();
     private final long ttlNanos;
+    private final long maxBytes;
     private final LongSupplier nanoTime;
     private final RandomGenerator random;
+
+    /** An upper bound on the heap that the tokens retain. Confined to the apply thread. */
+    private long retainedBytes;
 
     /**
      * Creates the provider.
      *
      * @param random must be cryptographically secure
      */
-    SimpleTokenProvider(long ttlNanos, LongSupplier nanoTime, RandomGenerator random) {
+    SimpleTokenProvider(
+            long ttlNanos, long maxBytes, LongSupplier nanoTime, RandomGenerator random) {
+        this.maxBytes = Math.min(maxBytes, MAX_BYTES);
         this.ttlNanos = ttlNanos;
         this.nanoTime = nanoTime;
         this.random = random;
@@ -55,7 +71,44 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public void register(String user, String prefix, Result.Authenticated result, long notBefore) {
+        if (retainedBytes > maxBytes) evict();
         tokens.put(formatToken(prefix, result), new Entry(user, notBefore + ttlNanos));
+        retainedBytes += tokenBytes(user);
+    }
+
+    /**
+     * Reduces the tokens to three quarters of the limit. Drops the least recently used tokens of
+     * the users who have the most, so that one user's logins do not log out the others.
+     */
+    private void evict() {
+        record Candidate(String token, String user, long remainingNanos) {}
+        record Ranked(Candidate candidate, long userBytes) {}
+
+        long now = nanoTime.getAsLong();
+        List<Candidate> candidates = new ArrayList<>();
+        tokens.forEach((token, entry) ->
+                candidates.add(new Candidate(token, entry.user, entry.expiryNanos - now)));
+        candidates.sort(Comparator.comparingLong(Candidate::remainingNanos).reversed());
+
+        Map<String, Long> bytesByUser = new HashMap<>();
+        List<Ranked> ranking = new ArrayList<>();
+        for (Candidate candidate : candidates) {
+            String user = candidate.user;
+            ranking.add(
+                    new Ranked(candidate, bytesByUser.merge(user, tokenBytes(user), Long::sum)));
+        }
+        ranking.sort(Comparator.comparingLong(Ranked::userBytes));
+
+        retainedBytes = 0;
+        for (Ranked ranked : ranking) {
+            if (retainedBytes < maxBytes / 4 * 3) {
+                retainedBytes += tokenBytes(ranked.candidate.user);
+            } else tokens.remove(ranked.candidate.token);
+        }
+    }
+
+    private static long tokenBytes(String user) {
+        return ENTRY_BYTES + 2L * user.length();
     }
 
     @Override

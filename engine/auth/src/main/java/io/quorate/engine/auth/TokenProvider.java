@@ -12,12 +12,14 @@ import java.util.function.LongSupplier;
 
 /** Issues and verifies one type of token. Implementations must be thread-safe. */
 interface TokenProvider {
-    /** Creates the provider for a configuration. */
-    static TokenProvider of(TokenConfig config, LongSupplier nanoTime, InstantSource wallClock) {
+    /** Creates the provider for a configuration, which retains at most {@code maxBytes} of heap. */
+    static TokenProvider of(
+            TokenConfig config, long maxBytes, LongSupplier nanoTime, InstantSource wallClock) {
         return switch (config) {
             case TokenConfig.Simple(Duration ttl) ->
-                    new SimpleTokenProvider(ttl.toNanos(), nanoTime, new SecureRandom());
-            case TokenConfig.Jwt jwt -> new JwtTokenProvider(jwt.parseKeys(), jwt.ttl(), wallClock);
+                    new SimpleTokenProvider(ttl.toNanos(), maxBytes, nanoTime, new SecureRandom());
+            case TokenConfig.Jwt jwt ->
+                    new JwtTokenProvider(jwt.parseKeys(), jwt.ttl(), maxBytes, wallClock);
             case TokenConfig.None none -> new NoopTokenProvider();
         };
     }

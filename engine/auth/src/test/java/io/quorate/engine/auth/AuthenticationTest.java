@@ -29,6 +29,7 @@ import java.util.concurrent.CompletionException;
 /** Tests token resolution with a fake clock. */
 class AuthenticationTest {
     private static final long TTL_NANOS = Duration.ofMinutes(5).toNanos();
+    private static final long MAX_TOKEN_BYTES = 20_000;
     private static final long MAX_WAIT_NANOS = Duration.ofSeconds(7).toNanos();
 
     private final StateMachine state =
@@ -42,7 +43,9 @@ class AuthenticationTest {
     private CompletableFuture<Void> readIndexResult = CompletableFuture.completedFuture(null);
 
     private Authentication authentication =
-            newAuthentication(new SimpleTokenProvider(TTL_NANOS, () -> nowNanos, new Random(1)));
+            newAuthentication(
+                    new SimpleTokenProvider(
+                            TTL_NANOS, MAX_TOKEN_BYTES, () -> nowNanos, new Random(1)));
 
     private Authentication newAuthentication(TokenProvider tokens) {
         return new Authentication(
@@ -63,7 +66,9 @@ class AuthenticationTest {
     private void useJwt() {
         var config = new TokenConfig.Jwt("HS256", new byte[32], new byte[0], Duration.ofHours(1));
         authentication =
-                newAuthentication(TokenProvider.of(config, () -> nowNanos, InstantSource.system()));
+                newAuthentication(
+                        TokenProvider.of(
+                                config, MAX_TOKEN_BYTES, () -> nowNanos, InstantSource.system()));
     }
 
     private Result apply(AuthCommand command) {
@@ -97,6 +102,35 @@ class AuthenticationTest {
         assertTrue(caller.isDone());
         var thrown = assertThrows(CompletionException.class, caller::join);
         assertEquals(error, ((EtcdException) thrown.getCause()).error());
+    }
+
+    @Test
+    void loginFloodEvictsOnlyIdleTokensOfThatUser() {
+        enableAuth();
+        String otherUsersToken = login("root");
+        String idleToken = login("u");
+        String activeToken = login("u");
+        for (int i = 0; i < 1000; i++) {
+            nowNanos++;
+            assertEquals("u", resolveImmediately(login("u")).user());
+            assertEquals("u", resolveImmediately(activeToken).user());
+        }
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(idleToken));
+        assertEquals("root", resolveImmediately(otherUsersToken).user());
+    }
+
+    @Test
+    void forgedTokensDoNotDisplaceCallerOfPendingLogin() {
+        enableAuth();
+        CompletableFuture<Caller> farthest = authentication.resolveCaller("forged.2000000");
+        for (int i = 1; i < Authentication.MAX_WAITERS; i++) {
+            assertFalse(authentication.resolveCaller("forged.1000000").isDone());
+        }
+        AuthCommand.Authenticate login = authentication.newLoginCommand("u");
+        var genuine = authentication.resolveCaller(login.tokenPrefix() + "." + index);
+        assertRejected(EtcdError.OVERLOADED, farthest);
+        apply(login);
+        assertEquals("u", genuine.join().user());
     }
 
     @Test
@@ -182,7 +216,8 @@ class AuthenticationTest {
         enableAuth();
         authentication =
                 newAuthentication(
-                        new SimpleTokenProvider(TTL_NANOS, () -> nowNanos, new Random(2)));
+                        new SimpleTokenProvider(
+                                TTL_NANOS, MAX_TOKEN_BYTES, () -> nowNanos, new Random(2)));
         String replayedToken = applyRemoteLogin("u");
         recordSyncPoint();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(replayedToken));

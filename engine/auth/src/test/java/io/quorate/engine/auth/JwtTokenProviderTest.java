@@ -140,7 +140,8 @@ class JwtTokenProviderTest {
 
     private JwtTokenProvider newProvider(
             JwtAlgorithm algorithm, byte[] privateKey, byte[] publicKey) {
-        return new JwtTokenProvider(JwtKeys.of(algorithm, privateKey, publicKey), TTL, () -> now);
+        return new JwtTokenProvider(
+                JwtKeys.of(algorithm, privateKey, publicKey), TTL, 1 << 20, () -> now);
     }
 
     private static String issue(JwtTokenProvider provider, String user) {

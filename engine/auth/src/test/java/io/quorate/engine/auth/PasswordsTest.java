@@ -2,9 +2,13 @@ package io.quorate.engine.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +36,17 @@ final class PasswordsTest {
         Passwords otherCostHasher = new Passwords(4);
         assertTrue(otherCostHasher.matches("secret", hash));
         assertFalse(otherCostHasher.matches("Secret", hash));
+    }
+
+    @Test
+    void rejectsCallerWhileQueueIsFull() {
+        Passwords passwords = new Passwords(4, 1, 0);
+        byte[] hash = hash(passwords, "secret");
+        EtcdException rejection =
+                passwords.computeOnPool(() ->
+                        assertThrows(EtcdException.class, () -> passwords.matches("secret", hash)));
+        assertEquals(EtcdError.OVERLOADED, rejection.error());
+        assertTrue(passwords.matches("secret", hash));
     }
 
     private static byte[] hash(Passwords passwords, String password) {

@@ -22,9 +22,9 @@ class TokenProviderFuzzTest {
 
     private final JwtKeys keys = JwtKeys.of(JwtAlgorithm.HS256, SECRET, new byte[0]);
     private final TokenProvider jwtProvider =
-            new JwtTokenProvider(keys, TTL, InstantSource.fixed(Instant.EPOCH));
+            new JwtTokenProvider(keys, TTL, 1 << 20, InstantSource.fixed(Instant.EPOCH));
     private final TokenProvider simpleProvider =
-            new SimpleTokenProvider(TTL.toNanos(), () -> 0, new Random(0));
+            new SimpleTokenProvider(TTL.toNanos(), 1 << 20, () -> 0, new Random(0));
 
     /** Presents the input as a token, and then signs its first two lines as a header and claims. */
     @FuzzTarget

@@ -18,6 +18,7 @@ import io.quorate.engine.node.maintenance.MaintenanceOperations;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeerHashes;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
+import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.maintenance.V2KeyExpirer;
 import io.quorate.engine.node.maintenance.V2StoreChecker;
 import io.quorate.engine.node.membership.Bootstrap;
@@ -28,6 +29,7 @@ import io.quorate.engine.node.membership.MemberPublisher;
 import io.quorate.engine.node.membership.PeerVersionClient;
 import io.quorate.engine.node.membership.ReconfigValidator;
 import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.node.metrics.MemoryMetrics;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerHttpClient;
 import io.quorate.engine.node.peer.TransportFactory;
@@ -146,6 +148,7 @@ final class NodeComponents {
     private final Mailbox<RaftEvent> raftMailbox = new Mailbox<>();
     private final PendingProposals pendingProposals;
     private final BackendQuota quota;
+    private final StateMemoryLimit stateMemory;
     private final CorruptionChecker corruptionChecker;
     private final TimeoutClassifier timeoutClassifier;
 
@@ -212,6 +215,10 @@ final class NodeComponents {
                         shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota = new BackendQuota(config.maintenance(), state::sizeOnDisk);
+        long stateShare = config.memory().stateBytes();
+        this.stateMemory = new StateMemoryLimit(stateShare, state::memoryBytes);
+        MemoryMetrics.registerShare(registry, "state", stateShare, state::memoryBytes);
+        MemoryMetrics.registerPools(registry, config.memory());
         this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
         this.pendingProposals = new PendingProposals(metrics);
@@ -222,6 +229,7 @@ final class NodeComponents {
                         memory,
                         state,
                         quota,
+                        stateMemory,
                         diskMonitor,
                         requestIds,
                         this::applyBacklog,
@@ -283,6 +291,7 @@ final class NodeComponents {
                 new Authentication(
                         state,
                         config.tokens(),
+                        config.memory().auxiliaryBytes(),
                         nanoTime,
                         runtime.wallClock(),
                         timeout,
@@ -366,6 +375,18 @@ final class NodeComponents {
 
     private CompletableFuture<?> raiseAlarm(Alarm alarm) {
         return proposer.proposeIdempotent(new Command.RaiseAlarm(alarm));
+    }
+
+    private void checkStateMemory() {
+        var compaction = StateMemoryLimit.Compaction.POSSIBLE;
+        if (state.isCompactionPending()) {
+            compaction = StateMemoryLimit.Compaction.RUNNING;
+        } else if (state.compactRevision() == state.revision()) {
+            compaction = StateMemoryLimit.Compaction.COMPLETE;
+        }
+        if (stateMemory.update(applyBacklog() <= 0, compaction)) {
+            var _ = proposer.raiseMemoryAlarm();
+        }
     }
 
     private void retryCommit() {
@@ -512,6 +533,7 @@ final class NodeComponents {
                 observer,
                 quota,
                 proposer::raiseQuotaAlarm,
+                this::checkStateMemory,
                 config.maintenance().compactionThrottle(),
                 memory.applyBytes(),
                 lessor,

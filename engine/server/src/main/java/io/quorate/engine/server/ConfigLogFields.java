@@ -4,6 +4,8 @@ import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.config.ServerConfig;
@@ -90,6 +92,24 @@ final class ConfigLogFields {
                         "pre-vote",
                         raft.preVote()));
         LOG.log(INFO, "starting an etcd server", fields);
+    }
+
+    /** Logs the memory limit, the heap size and the shares of the heap. */
+    static void logMemoryBudget(ServerConfig config, MemoryBudget memory) {
+        Map<String, Object> fields =
+                LogFields.of(
+                        "memory-limit-bytes",
+                        config.hostOptions().memoryLimitBytes(),
+                        "heap-bytes",
+                        memory.heapBytes(),
+                        "state-bytes",
+                        memory.stateBytes(),
+                        "storage-bytes",
+                        memory.storageBytes());
+        for (MemoryPool pool : memory.pools()) {
+            fields.put(pool.name() + "-bytes", pool.capacityBytes());
+        }
+        LOG.log(INFO, "memory budget", fields);
     }
 
     /** Returns the listen and advertised URLs. */

@@ -110,8 +110,8 @@ public final class EtcdServer implements AutoCloseable {
      * @throws StorageException if storage cannot be opened
      */
     public static EtcdServer start(ServerConfig config) {
-        ResourceLimits.check(config);
         ServerComponent component = ServerComponent.create(config);
+        ResourceLimits.check(config, component.memory());
         // Run every step that can reject the configuration before storage is opened, in this order.
         DataDirectory directory = StartException.wrapConfigErrors(component::dataDirectory);
         component.tls();
@@ -120,6 +120,7 @@ public final class EtcdServer implements AutoCloseable {
         StartException.wrapConfigErrors(component::plugins);
         component.extensions();
         ConfigLogFields.logStartup(config, directory.isNew(), component.initialMembership());
+        ConfigLogFields.logMemoryBudget(config, component.memory());
         component.clusterToJoin();
         RequestPolicies policies = component.policies();
         EtcdServer server;

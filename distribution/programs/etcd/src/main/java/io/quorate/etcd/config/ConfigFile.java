@@ -186,6 +186,7 @@ public final class ConfigFile {
             case UNSIGNED, UNSIGNED_32, INTEGER ->
                     setFlag(flag, key, readInteger(flag, key, value));
             case DURATION -> setFlag(flag, key, readInteger(flag, key, value) + "ns");
+            case SIZE -> setFlag(flag, key, readSize(key, value));
             case LIST -> setFlag(flag, key, readList(key, value));
             case SETTINGS -> readSettings(flag, key, value);
             case COMMA_SEPARATED ->
@@ -236,6 +237,11 @@ public final class ConfigFile {
             return scalar.getValue();
         }
         throw typeMismatch(key, value, "a string; enclose the value in quotes");
+    }
+
+    private String readSize(String key, Node value) {
+        if (value instanceof ScalarNode scalar) return scalar.getValue();
+        throw typeMismatch(key, value, "a size such as 512MiB");
     }
 
     private String readBoolean(String key, Node value) {

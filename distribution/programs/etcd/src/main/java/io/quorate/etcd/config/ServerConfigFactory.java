@@ -35,6 +35,7 @@ import io.quorate.etcd.flags.ServerFlag;
 import io.quorate.etcd.flags.ServerFlag.Support;
 import io.quorate.etcd.flags.ServerFlags;
 import io.quorate.etcd.format.GoDurations;
+import io.quorate.etcd.format.MemorySizes;
 import io.quorate.etcd.logging.Log;
 
 import java.nio.file.Files;
@@ -139,9 +140,26 @@ public final class ServerConfigFactory {
                 new HostOptions(
                         values.bool("socket-reuse-port"),
                         values.bool("memory-mlock"),
-                        values.integer("bootstrap-defrag-threshold-megabytes")),
+                        values.integer("bootstrap-defrag-threshold-megabytes"),
+                        memoryLimitBytes()),
                 new Policies(buildAuditConfig(), requestLimits()),
                 FeatureGates.list(featureGates()));
+    }
+
+    /**
+     * Returns the memory limit for which {@code bin/etcd} has sized the JVM, or 0 if there is none.
+     * The script reads {@code --memory-limit} itself, with a much simpler parser.
+     */
+    private long memoryLimitBytes() {
+        long appliedBytes = Long.getLong("quorate.memory.limit", 0);
+        long configuredBytes = MemorySizes.parse(values.string("memory-limit"));
+        if (configuredBytes > 0 && (appliedBytes == 0 || appliedBytes > configuredBytes)) {
+            throw new ConfigException(
+                    "the JVM was not sized for --memory-limit; start the server with bin/etcd, and"
+                            + " in a configuration file, which must be a regular file, write the"
+                            + " setting on one line as \"memory-limit: 512MiB\"");
+        }
+        return appliedBytes;
     }
 
     /**

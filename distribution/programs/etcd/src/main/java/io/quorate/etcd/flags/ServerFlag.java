@@ -8,6 +8,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.cli.flag.FlagSpec;
 import io.quorate.cli.flag.FlagVariables;
 import io.quorate.etcd.format.GoDurations;
+import io.quorate.etcd.format.MemorySizes;
 import io.quorate.etcd.logging.Log;
 
 import java.util.Arrays;
@@ -140,6 +141,7 @@ public record ServerFlag(
         UNSAFE("Unsafe feature"),
         LEGACY("Legacy (etcd 3.6 and earlier)"),
         STORAGE("Storage and plugins (Quorate)"),
+        MEMORY("Memory (Quorate)"),
         POLICY("Audit logging and rate limits (Quorate)"),
         CONSOLE("Console (Quorate)");
 
@@ -193,6 +195,12 @@ public record ServerFlag(
             @Override
             String canonicalize(String text) {
                 return parseWithShortError(() -> GoFormat.parseInt(text, 0));
+            }
+        },
+        SIZE("size such as 512MiB or 2GiB") {
+            @Override
+            String canonicalize(String text) {
+                return String.valueOf(MemorySizes.parse(text));
             }
         },
         DURATION("duration such as 100ms, 5s, 1h") {

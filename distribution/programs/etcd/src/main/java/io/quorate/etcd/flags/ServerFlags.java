@@ -24,6 +24,7 @@ public final class ServerFlags {
                             FeatureFlags.ALL,
                             LegacyFlags.SUPPORTED,
                             PluginFlags.ALL,
+                            MemoryFlags.ALL,
                             PolicyFlags.ALL,
                             List.of(ExtensionFlags.ENABLE_CONSOLE))
                     .flatMap(List::stream)

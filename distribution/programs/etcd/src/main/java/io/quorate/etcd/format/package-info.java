@@ -1,2 +1,5 @@
-/** Formats durations and file errors as Go does, so that messages match etcd's. */
+/**
+ * Formats durations and file errors as Go does, so that messages match etcd's, and parses memory
+ * sizes.
+ */
 package io.quorate.etcd.format;

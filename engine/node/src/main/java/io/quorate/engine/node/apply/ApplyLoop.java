@@ -69,6 +69,7 @@ public final class ApplyLoop implements EventLoop {
     private final ApplyObserver observer;
     private final BackendQuota quota;
     private final Supplier<CompletableFuture<?>> raiseQuotaAlarm;
+    private final Runnable checkMemory;
     private final MaintenanceConfig.CompactionThrottle compactionThrottle;
     private final long maxUncommittedBytes;
     private final Lessor lessor;
@@ -94,6 +95,7 @@ public final class ApplyLoop implements EventLoop {
      *
      * @param raiseQuotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
      *     succeeded or failed
+     * @param checkMemory checks the memory usage of the state after each iteration
      * @param compactionThrottle throttles the compaction steps that run between batches
      * @param maxUncommittedBytes the heap size of applied changes above which they are committed
      * @param lessor notified of granted and revoked leases before their proposals complete
@@ -111,6 +113,7 @@ public final class ApplyLoop implements EventLoop {
             ApplyObserver observer,
             BackendQuota quota,
             Supplier<CompletableFuture<?>> raiseQuotaAlarm,
+            Runnable checkMemory,
             MaintenanceConfig.CompactionThrottle compactionThrottle,
             long maxUncommittedBytes,
             Lessor lessor,
@@ -129,6 +132,7 @@ public final class ApplyLoop implements EventLoop {
         this.observer = observer;
         this.quota = quota;
         this.raiseQuotaAlarm = raiseQuotaAlarm;
+        this.checkMemory = checkMemory;
         this.compactionThrottle = compactionThrottle;
         this.maxUncommittedBytes = maxUncommittedBytes;
         this.lessor = lessor;
@@ -194,6 +198,7 @@ public final class ApplyLoop implements EventLoop {
                 if (canCompact()) {
                     compactStep();
                 }
+                checkMemory.run();
             }
             boolean isLastIteration = stopping || hasFailed.getAsBoolean();
             if (isLastIteration && !hasFailed.getAsBoolean()) {

@@ -8,6 +8,7 @@ import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.maintenance.BackendQuota;
+import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
@@ -36,8 +37,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
- * stopping, {@link ProposalValidator} rejects it, the disk is full, the quota is exceeded, the
- * backlog is too long, or the command is too large. Otherwise it is encoded, registered and posted.
+ * stopping, {@link ProposalValidator} rejects it, the disk is full, the quota or the memory for
+ * state is exceeded, the backlog is too long, or the command is too large. Otherwise it is encoded,
+ * registered and posted.
  *
  * <p>A proposal first reserves its memory, and waits if there is none; see {@link
  * ProposalThrottle}. Commands that an operator needs during an overload have their own pool, and
@@ -54,11 +56,14 @@ public final class Proposer {
     /** The heap size of a pending proposal and its futures, without the data. */
     private static final int PROPOSAL_OVERHEAD_BYTES = 384;
 
+    private static final int MAX_ALARMS = 1024;
+
     private static final long ANY_TERM = 0;
 
     private final long memberId;
     private final StateMachine state;
     private final BackendQuota quota;
+    private final StateMemoryLimit stateMemory;
     private final DiskSpaceMonitor diskMonitor;
     private final RequestIdGenerator requestIds;
     private final int maxRequestBytes;
@@ -88,6 +93,7 @@ public final class Proposer {
             RaftMemory memory,
             StateMachine state,
             BackendQuota quota,
+            StateMemoryLimit stateMemory,
             DiskSpaceMonitor diskMonitor,
             RequestIdGenerator requestIds,
             LongSupplier applyBacklog,
@@ -99,6 +105,7 @@ public final class Proposer {
         this.memberId = memberId;
         this.state = state;
         this.quota = quota;
+        this.stateMemory = stateMemory;
         this.diskMonitor = diskMonitor;
         this.requestIds = requestIds;
         this.maxRequestBytes = config.maxRequestBytes();
@@ -158,11 +165,14 @@ public final class Proposer {
         if (!diskMonitor.admits(command)) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
-        if (!quota.admits(command)) {
-            return raiseQuotaAlarm()
-                    .handle((raised, thrown) -> {
-                        throw EtcdError.NO_SPACE.exception();
-                    });
+        if (!quota.admits(command)) return rejectAfter(raiseQuotaAlarm());
+        if (!stateMemory.admits(command)) {
+            return stateMemory.isCompacting()
+                    ? CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception())
+                    : rejectAfter(raiseMemoryAlarm());
+        }
+        if (isExcessAlarm(command)) {
+            return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
         }
         if (!hasPriority(command) && applyBacklog.getAsLong() > MAX_APPLY_BACKLOG) {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
@@ -180,6 +190,23 @@ public final class Proposer {
                     change instanceof V2Command.Delete || change instanceof V2Command.Expire;
             default -> true;
         };
+    }
+
+    /** Fails with NO_SPACE once the attempt to raise the alarm has finished. */
+    private static CompletableFuture<Result> rejectAfter(CompletableFuture<?> alarm) {
+        return alarm.handle((raised, thrown) -> {
+            throw EtcdError.NO_SPACE.exception();
+        });
+    }
+
+    /** Clients can raise alarms of any type for any member ID, and each of them is stored. */
+    private boolean isExcessAlarm(Command command) {
+        if (!(command instanceof Command.RaiseAlarm(Alarm alarm))) return false;
+        boolean isGenuine =
+                (alarm.type() == Alarm.NOSPACE || alarm.type() == Alarm.CORRUPT)
+                        && state.members().stream()
+                                .anyMatch(member -> member.id() == alarm.memberId());
+        return !isGenuine && state.alarms().size() >= MAX_ALARMS;
     }
 
     /** Posts a command, unless etcd members would apply it differently or not at all. */
@@ -287,10 +314,20 @@ public final class Proposer {
      * future completes when the attempt has succeeded or failed.
      */
     public CompletableFuture<?> raiseQuotaAlarm() {
+        return raiseNoSpaceAlarm(() -> {});
+    }
+
+    /** Like {@link #raiseQuotaAlarm}, for a state that exceeds its share of the memory. */
+    public CompletableFuture<?> raiseMemoryAlarm() {
+        return raiseNoSpaceAlarm(stateMemory::logAlarm);
+    }
+
+    private CompletableFuture<?> raiseNoSpaceAlarm(Runnable logCause) {
         Alarm alarm = new Alarm(memberId, Alarm.NOSPACE);
         if (state.alarms().contains(alarm) || !quotaAlarmInFlight.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(null);
         }
+        logCause.run();
         return proposeIdempotent(new Command.RaiseAlarm(alarm))
                 .whenComplete((raised, thrown) -> quotaAlarmInFlight.set(false));
     }

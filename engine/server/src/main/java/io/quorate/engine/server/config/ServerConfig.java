@@ -158,11 +158,16 @@ public record ServerConfig(
      * @param lockMemory whether to lock the process's memory to prevent swapping
      * @param defragThresholdMegabytes the reclaimable disk space, in MiB, at which the state store
      *     is defragmented at start-up; 0 to disable
+     * @param memoryLimitBytes the limit on the process's memory for which the JVM was sized; 0 if
+     *     there is none
      */
     public record HostOptions(
-            boolean reusePort, boolean lockMemory, long defragThresholdMegabytes) {
+            boolean reusePort,
+            boolean lockMemory,
+            long defragThresholdMegabytes,
+            long memoryLimitBytes) {
         /** etcd's defaults. */
-        public static final HostOptions DEFAULT = new HostOptions(false, false, 0);
+        public static final HostOptions DEFAULT = new HostOptions(false, false, 0, 0);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.quorate.engine.server.inject;
 import dagger.BindsInstance;
 import dagger.Component;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.server.bootstrap.InitialMembership;
@@ -65,6 +66,8 @@ public interface ServerComponent {
     PeerHttpServer peerHttp();
 
     ServerLifecycle lifecycle();
+
+    MemoryBudget memory();
 
     /** Implemented by Dagger. */
     @Component.Factory

@@ -3,6 +3,7 @@ package io.quorate.engine.server.inject;
 import dagger.Module;
 import dagger.Provides;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
@@ -39,8 +40,11 @@ final class ServicesModule {
     @Provides
     @Singleton
     static RequestPolicies policies(
-            ServerConfig config, PluginRegistry plugins, MetricRegistry metrics) {
-        return RequestPoliciesFactory.open(config, plugins, metrics);
+            ServerConfig config,
+            PluginRegistry plugins,
+            MemoryBudget memory,
+            MetricRegistry metrics) {
+        return RequestPoliciesFactory.open(config, plugins, memory, metrics);
     }
 
     @Provides

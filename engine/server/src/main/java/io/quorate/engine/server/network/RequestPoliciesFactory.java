@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.server.config.ServerConfig;
@@ -35,7 +36,10 @@ public final class RequestPoliciesFactory {
      *     or fails to open
      */
     public static RequestPolicies open(
-            ServerConfig config, PluginRegistry plugins, MetricRegistry metrics) {
+            ServerConfig config,
+            PluginRegistry plugins,
+            MemoryBudget memory,
+            MetricRegistry metrics) {
         ServerConfig.Policies policies = config.policies();
         Map<String, AuditListener> listeners = new LinkedHashMap<>();
         Audit audit = policies.audit();
@@ -45,7 +49,12 @@ public final class RequestPoliciesFactory {
         return new RequestPolicies(
                 listeners.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(new AuditTrail(audit.auditAll(), listeners, metrics)),
+                        : Optional.of(
+                                new AuditTrail(
+                                        audit.auditAll(),
+                                        listeners,
+                                        memory.auxiliaryBytes(),
+                                        metrics)),
                 policies.limits().isEmpty()
                         ? Optional.empty()
                         : Optional.of(new RequestLimiter(policies.limits(), metrics)));

@@ -3,25 +3,36 @@ package io.quorate.engine.server.process;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.engine.server.config.ServerConfig;
 
-/** Checks the request size limit and the process's file descriptor limit at start-up. */
+/**
+ * Checks the request size limit and the process's memory and file descriptor limits at start-up.
+ */
 public final class ResourceLimits {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     /** Larger limits are allowed, but cause a warning. */
     private static final int RECOMMENDED_MAX_REQUEST_BYTES = 10 << 20;
 
+    private static final long MIN_HEAP_BYTES = 64 << 20;
+
+    /**
+     * A request exists in several copies on its way to the disk, and one request is admitted to
+     * each pool even if it is larger than the pool.
+     */
+    private static final int HEAP_PER_REQUEST_BYTE = 30;
+
     private ResourceLimits() {}
 
     /**
      * Logs a warning for limits outside the recommended range.
      *
-     * @throws ConfigException if the file descriptor limit is too low to run
+     * @throws ConfigException if the memory limit or the file descriptor limit is too low to run
      */
-    public static void check(ServerConfig config) {
+    public static void check(ServerConfig config, MemoryBudget memory) {
         int maxRequestBytes = config.limits().maxRequestBytes();
         if (maxRequestBytes > RECOMMENDED_MAX_REQUEST_BYTES) {
             LOG.log(
@@ -33,7 +44,39 @@ public final class ResourceLimits {
                             "recommended-request-bytes",
                             RECOMMENDED_MAX_REQUEST_BYTES));
         }
+        checkMemory(config.hostOptions().memoryLimitBytes(), memory.heapBytes(), maxRequestBytes);
         checkFileDescriptors(FileDescriptors.limit());
+    }
+
+    /**
+     * Checks that a limit leaves enough heap. Without a limit, a large request size only causes a
+     * warning, because etcd accepts any value.
+     */
+    static void checkMemory(long limitBytes, long heapBytes, int maxRequestBytes) {
+        if (limitBytes > 0 && heapBytes < MIN_HEAP_BYTES) {
+            throw new ConfigException(
+                    ("the memory limit of %d MiB is too low: it leaves a heap of less than %d MiB;"
+                                    + " raise the container's limit or --memory-limit to at least"
+                                    + " 256MiB")
+                            .formatted(limitBytes >> 20, MIN_HEAP_BYTES >> 20));
+        }
+        long supportedBytes = heapBytes / HEAP_PER_REQUEST_BYTE;
+        if (maxRequestBytes <= supportedBytes) return;
+        if (limitBytes > 0) {
+            throw new ConfigException(
+                    ("the memory limit of %d MiB is too low for --max-request-bytes=%d; lower that"
+                                    + " flag to %d, or raise the container's limit or"
+                                    + " --memory-limit")
+                            .formatted(limitBytes >> 20, maxRequestBytes, supportedBytes));
+        }
+        LOG.log(
+                WARNING,
+                "request limit is too large for the heap; lower it, or set --memory-limit",
+                LogFields.of(
+                        "max-request-bytes",
+                        maxRequestBytes,
+                        "supported-request-bytes",
+                        supportedBytes));
     }
 
     private static void checkFileDescriptors(int limit) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * An immutable snapshot of the users and roles, with the permission checks based on them.
@@ -31,6 +32,9 @@ public final class AuthState {
     private static final List<Permission> FULL_ACCESS =
             List.of(new Permission(Permission.READWRITE, new byte[0], new byte[] {0}));
 
+    /** Limits the cache, because each user of a role has its own copy of the role's ranges. */
+    private static final long MAX_CACHED_RANGES = 50_000;
+
     /** Whether authentication is enabled. */
     private final boolean enabled;
 
@@ -40,6 +44,8 @@ public final class AuthState {
 
     /** Merged permissions by user name, computed on demand. */
     private final Map<String, RangePermissions> permissionCache = new ConcurrentHashMap<>();
+
+    private final AtomicLong cachedRanges = new AtomicLong();
 
     AuthState(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
         this.enabled = enabled;
@@ -115,8 +121,7 @@ public final class AuthState {
         User user = users.get(caller.user());
         if (user == null) throw EtcdError.PERMISSION_DENIED.exception();
         if (user.isRoot()) return;
-        RangePermissions permissions =
-                permissionCache.computeIfAbsent(user.name(), name -> mergePermissions(user));
+        RangePermissions permissions = cachedPermissions(user);
         KeyRangeSet allowedKeys = write ? permissions.writable : permissions.readable;
         if (!allowedKeys.contains(key, rangeEnd)) throw EtcdError.PERMISSION_DENIED.exception();
     }
@@ -205,6 +210,20 @@ public final class AuthState {
                         .filter(write ? Permission::allowsWrites : Permission::allowsReads)
                         .toList();
         return new KeyRangeSet(matchingPermissions).contains(key, NO_RANGE_END);
+    }
+
+    private RangePermissions cachedPermissions(User user) {
+        RangePermissions permissions = permissionCache.get(user.name());
+        if (permissions != null) return permissions;
+        permissions = mergePermissions(user);
+        long ranges = 1;
+        for (String role : user.roles()) ranges += permissionsOf(role).size();
+        if (cachedRanges.addAndGet(ranges) > MAX_CACHED_RANGES) {
+            permissionCache.clear();
+            cachedRanges.set(ranges);
+        }
+        permissionCache.put(user.name(), permissions);
+        return permissions;
     }
 
     private RangePermissions mergePermissions(User user) {

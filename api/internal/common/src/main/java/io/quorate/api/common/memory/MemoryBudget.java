@@ -63,6 +63,14 @@ public final class MemoryBudget {
         return share(STORAGE_PERCENT);
     }
 
+    /**
+     * Returns the limit for each of the small structures outside the shares: the auth tokens and
+     * the audit queue.
+     */
+    public long auxiliaryBytes() {
+        return heapBytes / 64;
+    }
+
     /** Returns the pool for connections, streams and watcher registrations. */
     public MemoryPool connections() {
         return connections;

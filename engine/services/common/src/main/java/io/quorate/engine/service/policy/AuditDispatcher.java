@@ -25,9 +25,13 @@ final class AuditDispatcher implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.policy");
 
     static final int MAX_QUEUED_RECORDS = 65_536;
-    static final long MAX_QUEUED_CHARS = 16 << 20;
+    static final long MAX_QUEUED_BYTES = 64 << 20;
     static final int MAX_BATCH_SIZE = 1_000;
     private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
+
+    // The heap that these objects retain, apart from the text that a client controls.
+    private static final int RECORD_BYTES = 320;
+    private static final int TARGET_BYTES = 112;
 
     /** Sentinel that ends the dispatcher thread. */
     private static final AuditRecord SHUTDOWN_SENTINEL =
@@ -35,8 +39,9 @@ final class AuditDispatcher implements AutoCloseable {
 
     private final String name;
     private final AuditListener listener;
+    private final long maxBytes;
     private final BlockingQueue<AuditRecord> queue = new LinkedBlockingQueue<>(MAX_QUEUED_RECORDS);
-    private final AtomicLong queuedChars = new AtomicLong();
+    private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicLong unreportedDropCount = new AtomicLong();
     private final Counter droppedCounter;
     private final Thread thread;
@@ -44,7 +49,8 @@ final class AuditDispatcher implements AutoCloseable {
     /** Confined to the dispatcher thread. */
     private boolean lastBatchFailed;
 
-    AuditDispatcher(String name, AuditListener listener, MetricRegistry metrics) {
+    AuditDispatcher(String name, AuditListener listener, long maxBytes, MetricRegistry metrics) {
+        this.maxBytes = Math.min(maxBytes, MAX_QUEUED_BYTES);
         this.name = name;
         this.listener = listener;
         this.droppedCounter =
@@ -59,19 +65,19 @@ final class AuditDispatcher implements AutoCloseable {
 
     /** Enqueues a record, or drops it if the queue is full. Never blocks. */
     void add(AuditRecord record) {
-        long chars = sizeInChars(record);
-        if (queuedChars.addAndGet(chars) <= MAX_QUEUED_CHARS && queue.offer(record)) return;
-        queuedChars.addAndGet(-chars);
+        long bytes = sizeInBytes(record);
+        if (queuedBytes.addAndGet(bytes) <= maxBytes && queue.offer(record)) return;
+        queuedBytes.addAndGet(-bytes);
         recordDropped(1);
     }
 
-    /** Returns the total length of the fields whose size a client controls. */
-    private static long sizeInChars(AuditRecord record) {
-        long chars = record.method().length() + record.error().length();
+    /** Returns an estimate of the heap that a record retains. */
+    static long sizeInBytes(AuditRecord record) {
+        long chars = record.user().length() + record.method().length() + record.error().length();
         for (AuditRecord.Target target : record.targets()) {
             chars += target.name().length() + target.rangeEnd().length();
         }
-        return chars;
+        return RECORD_BYTES + (long) TARGET_BYTES * record.targets().size() + 2 * chars;
     }
 
     private void recordDropped(long count) {
@@ -88,9 +94,9 @@ final class AuditDispatcher implements AutoCloseable {
                 queue.drainTo(batch, MAX_BATCH_SIZE - 1);
                 // Requests aborted by the shutdown may be enqueued after the sentinel.
                 ended = batch.removeIf(record -> record == SHUTDOWN_SENTINEL);
-                queuedChars.addAndGet(
-                        -batch.stream().mapToLong(AuditDispatcher::sizeInChars).sum());
+                long bytes = batch.stream().mapToLong(AuditDispatcher::sizeInBytes).sum();
                 if (!batch.isEmpty()) deliver(batch);
+                queuedBytes.addAndGet(-bytes);
             }
             listener.close();
         } catch (Throwable e) {

@@ -22,12 +22,16 @@ public final class AuditTrail implements AutoCloseable {
      * @param auditAll whether to audit all requests, rather than only writes and denied requests
      * @param listeners the listeners, by the name used in logs and metrics; closed by {@link
      *     #close}
+     * @param maxBytes the heap that the undelivered records of one listener may retain
      */
     public AuditTrail(
-            boolean auditAll, Map<String, AuditListener> listeners, MetricRegistry metrics) {
+            boolean auditAll,
+            Map<String, AuditListener> listeners,
+            long maxBytes,
+            MetricRegistry metrics) {
         this.auditAll = auditAll;
-        listeners.forEach(
-                (name, listener) -> dispatchers.add(new AuditDispatcher(name, listener, metrics)));
+        listeners.forEach((name, listener) ->
+                dispatchers.add(new AuditDispatcher(name, listener, maxBytes, metrics)));
     }
 
     /**

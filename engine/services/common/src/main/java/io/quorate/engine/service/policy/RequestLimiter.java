@@ -32,6 +32,9 @@ public final class RequestLimiter {
     /** The maximum time for which a request is delayed before it is rejected. */
     public static final Duration MAX_WAIT = Duration.ofMillis(500);
 
+    /** The number of users from which the idle buckets of a per-user limit are dropped. */
+    private static final int MAX_IDLE_BUCKETS = 1024;
+
     private static final Comparator<RequestLimit> NARROWEST_FIRST =
             Comparator.comparing(RequestLimit::scope)
                     .thenComparing(limit -> -limit.name().length());
@@ -198,9 +201,13 @@ public final class RequestLimiter {
         }
 
         Bucket bucket(RequestInfo request) {
+            String key = isPerUser() ? request.user() : "";
+            if (buckets.size() >= MAX_IDLE_BUCKETS && !buckets.containsKey(key)) {
+                long now = nanoClock.getAsLong();
+                buckets.values().removeIf(bucket -> bucket.isIdle(limit, now));
+            }
             return buckets.computeIfAbsent(
-                    isPerUser() ? request.user() : "",
-                    name -> new Bucket(limit, rejectedCounter, nanoClock.getAsLong()));
+                    key, name -> new Bucket(limit, rejectedCounter, nanoClock.getAsLong()));
         }
     }
 
@@ -233,6 +240,12 @@ public final class RequestLimiter {
 
         void releaseSlot() {
             if (slots != null) slots.release();
+        }
+
+        /** Returns whether a new bucket would admit the same requests, apart from a burst. */
+        synchronized boolean isIdle(RequestLimit limit, long now) {
+            return waitNanos(now) == 0
+                    && (slots == null || slots.availablePermits() == limit.maxConcurrent());
         }
 
         private long waitNanos(long now) {

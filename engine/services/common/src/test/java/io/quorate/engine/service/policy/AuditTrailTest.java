@@ -27,6 +27,7 @@ import java.util.concurrent.CountDownLatch;
 
 @Timeout(60)
 class AuditTrailTest {
+    private static final long MAX_BYTES = 48 << 20;
     private static final Instant NOW = Instant.parse("2026-01-31T23:59:58.250Z");
 
     @TempDir Path directory;
@@ -76,7 +77,7 @@ class AuditTrailTest {
         SlowListener listener = new SlowListener();
         int total = 1 + AuditDispatcher.MAX_QUEUED_RECORDS + 5;
         try (AuditTrail trail =
-                new AuditTrail(false, Map.of("acme", listener), new MetricRegistry())) {
+                new AuditTrail(false, Map.of("acme", listener), MAX_BYTES, new MetricRegistry())) {
             trail.add(auditRecord(0));
             listener.entered.await();
             for (int i = 1; i < total; i++) trail.add(auditRecord(i));
@@ -131,20 +132,22 @@ class AuditTrailTest {
         var keys = Collections.nCopies(32, new AuditRecord.Target("key", "k".repeat(1024)));
         AuditRecord large = new AuditRecord(NOW, "", "", "", "", keys, 0, 1, "OK", "");
         try (AuditTrail trail =
-                new AuditTrail(false, Map.of("acme", listener), new MetricRegistry())) {
+                new AuditTrail(false, Map.of("acme", listener), MAX_BYTES, new MetricRegistry())) {
             trail.add(auditRecord(0));
             listener.entered.await();
             for (int i = 0; i < 1000; i++) trail.add(large);
             listener.release.countDown();
         }
 
-        assertEquals(AuditDispatcher.MAX_QUEUED_CHARS / (32 * 1024), listener.revisions.size());
+        long freeBytes = MAX_BYTES - AuditDispatcher.sizeInBytes(auditRecord(0));
+        assertEquals(freeBytes / AuditDispatcher.sizeInBytes(large), listener.revisions.size());
     }
 
     @Test
     void recordAddedDuringCloseDoesNotKeepListenerOpen() throws Exception {
         SlowListener listener = new SlowListener();
-        AuditTrail trail = new AuditTrail(false, Map.of("acme", listener), new MetricRegistry());
+        AuditTrail trail =
+                new AuditTrail(false, Map.of("acme", listener), MAX_BYTES, new MetricRegistry());
         trail.add(auditRecord(0));
         listener.entered.await();
         Thread closer = Thread.ofPlatform().start(trail::close);

@@ -6,6 +6,8 @@ import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 
 import jakarta.ws.rs.NotAllowedException;
 import jakarta.ws.rs.WebApplicationException;
@@ -36,6 +38,8 @@ final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
             case KeyException failure -> KeyResponse.of(failure).toJaxRs(member).build();
             case HttpStatusException failure ->
                     responses.error(failure.status, failure.getMessage());
+            case EtcdException e when e.error() == EtcdError.OVERLOADED ->
+                    responses.error(429, e.error().message());
             case NotAllowedException e -> methodNotAllowed(e.getResponse().getAllowedMethods());
             case WebApplicationException e -> plainTextResponse(404, "404 page not found").build();
             default -> {

@@ -40,7 +40,8 @@ class V2RequestPoliciesTest {
     @Test
     void writesAndDenialsAreAuditedWithoutValues() {
         MetricRegistry metrics = new MetricRegistry();
-        AuditTrail trail = new AuditTrail(false, Map.of("test", new RecordingListener()), metrics);
+        AuditTrail trail =
+                new AuditTrail(false, Map.of("test", new RecordingListener()), 1 << 20, metrics);
         try (TestMember member =
                 new TestMember(new RequestPolicies(Optional.of(trail), Optional.empty()))) {
             member.send("PUT /v2/keys/a%20b?prevExist=false value=secret");

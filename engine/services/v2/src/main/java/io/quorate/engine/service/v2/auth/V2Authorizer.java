@@ -215,7 +215,11 @@ public final class V2Authorizer {
     }
 
     private boolean passwordMatches(Credentials credentials, byte[] hash) {
-        return credentials.password.isEmpty()
-                || credentialCache.matches(credentials.password.get(), hash);
+        try {
+            return credentials.password.isEmpty()
+                    || credentialCache.matches(credentials.password.get(), hash);
+        } catch (EtcdException overloaded) {
+            throw KeyException.ofRequestError(RequestError.RAFT, overloaded.error().message());
+        }
     }
 }

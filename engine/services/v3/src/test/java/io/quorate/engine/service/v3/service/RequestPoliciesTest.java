@@ -95,6 +95,7 @@ class RequestPoliciesTest {
                                         new AuditTrail(
                                                 auditAll,
                                                 Map.of("test", new RecordingListener()),
+                                                1 << 20,
                                                 metrics)),
                                 Optional.of(
                                         new RequestLimiter(

@@ -1,0 +1,126 @@
+package io.quorate.e2e.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** How {@code bin/memory.sh} finds the memory limit, and what the server does with it. */
+final class HeapSizingIT {
+    @RegisterExtension final Members members = Members.perTest();
+    @TempDir Path directory;
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    --memory-limit=512MiB                  |                                    | 512
+                    -memory-limit 1Gi --name a             |                                    | 1024
+                    --memory-limit=1g --memory-limit=2G    |                                    | 2048
+                    --memory-limit 268435456               |                                    | 256
+                    --name a                               |                                    | 300
+                    --memory-limit=0                       |                                    | 0
+                    --memory-limit=1.5GiB                  |                                    | 0
+                    --memory-limit=99999999999TiB          |                                    | 0
+                    --memory-limit=1g --config-file c      | name: a                            | 0
+                    --config-file=c                        | memory-limit: 512MiB # was 1GiB    | 512
+                    --config-file=c                        | memory-limit: "2Gi"                | 2048
+                    --config-file=c                        | '# memory-limit: 512MiB'           | 0
+                    --config-file=c                        | 'memory-limit: # 512MiB'           | 0
+                    --config-file=c                        | {"a":1,"memory-limit":"1g","b":2}  | 1024
+                    """)
+    void configuredLimitFollowsServerPrecedence(String arguments, String file, long expectedMib)
+            throws IOException {
+        if (file != null) write("c", file);
+        assertEquals(
+                expectedMib,
+                limitMib("ETCD_MEMORY_LIMIT=300m; read_configured_limit " + arguments));
+    }
+
+    @Test
+    void lowestLimitOfNestedCgroupsApplies() throws IOException {
+        write("proc/meminfo", "MemTotal: 8388608 kB\n");
+        write("proc/self/cgroup", "0::/system.slice/etcd.service\n");
+        write("sys/fs/cgroup/system.slice/etcd.service/memory.max", "max\n");
+        assertEquals(0, limitMib("read_cgroup_limit ."));
+
+        write("sys/fs/cgroup/system.slice/memory.max", (1024 << 20) + "\n");
+        assertEquals(1024, limitMib("read_cgroup_limit ."));
+
+        write("sys/fs/cgroup/system.slice/etcd.service/memory.high", (512 << 20) + "\n");
+        assertEquals(512, limitMib("read_cgroup_limit ."));
+    }
+
+    @Test
+    void cgroupV1LimitIsFoundAtRootOfContainerMount() throws IOException {
+        write("proc/meminfo", "MemTotal: 8388608 kB\n");
+        write("proc/self/cgroup", "5:cpu,cpuacct:/\n4:memory:/docker/abc\n0::/\n");
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+        assertEquals(0, limitMib("read_cgroup_limit ."));
+
+        write("sys/fs/cgroup/memory/memory.limit_in_bytes", (512 << 20) + "\n");
+        assertEquals(512, limitMib("read_cgroup_limit ."));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 98", "-Xmx200m, 200"})
+    void heapIsSizedFromLimitUnlessSetExplicitly(String javaOptions, long heapMib) {
+        Member member =
+                members.create("sized", Binaries.quorate(), "--memory-limit=256MiB")
+                        .withProductionJit()
+                        .withEnv("QUORATE_JAVA_OPTS", javaOptions);
+        member.start();
+        String fields =
+                "\"memory-limit-bytes\":%d,\"heap-bytes\":%d".formatted(256 << 20, heapMib << 20);
+        assertTrue(member.log().contains(fields), member::diagnostics);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--memory-limit=128MiB, the memory limit of 128 MiB is too low",
+        "--memory-limit=256MiB --max-request-bytes=10485760, too low for --max-request-bytes",
+        "--memory-limit=512MB, must be a whole number of bytes",
+        "--config-file=folded.yml, the JVM was not sized for --memory-limit"
+    })
+    void unusableLimitIsRejected(String arguments, String message) throws IOException {
+        write("folded.yml", "memory-limit:\n  256MiB\n");
+        Exec.Result result = shell("exec \"$1\"/bin/etcd " + arguments);
+        assertTrue(result.exitCode() > 0 && result.stderr().contains(message), result::toString);
+    }
+
+    private long limitMib(String commands) {
+        Exec.Result result =
+                shell(". \"$1\"/bin/memory.sh; " + commands + "; echo $((${limit:-0} >> 20))");
+        assertEquals("", result.stderr());
+        return Long.parseLong(result.stdout().strip());
+    }
+
+    private Exec.Result shell(String script) {
+        List<String> command = new ArrayList<>(List.of("sh", "-euc", "cd \"$2\"; " + script, "sh"));
+        command.addAll(List.of(Binaries.home().toString(), directory.toString()));
+        return Exec.run(command, Map.of("JAVA_HOME", System.getProperty("java.home")), "");
+    }
+
+    private void write(String file, String content) throws IOException {
+        Path path = directory.resolve(file);
+        Files.createDirectories(path.getParent());
+        Files.writeString(path, content);
+    }
+}

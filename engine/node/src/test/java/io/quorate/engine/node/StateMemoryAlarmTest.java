@@ -1,0 +1,123 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestMember.await;
+import static io.quorate.engine.node.TestMember.bytes;
+import static io.quorate.engine.node.TestMember.errorOf;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.engine.node.maintenance.StateMemoryLimit;
+import io.quorate.engine.node.maintenance.StateMemoryLimit.Compaction;
+import io.quorate.engine.state.command.AuthCommand;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.EtcdError;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Tests the alarm that keeps the replicated state within its share of the memory. */
+class StateMemoryAlarmTest {
+    private final MemoryBudget memory = MemoryBudget.ofHeap(4 << 20);
+    private final TestMember member =
+            new TestMember(TestMember.CONFIG.with(memory), new SimulatedLog(), new SimulatedStore())
+                    .awaitReady();
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    @Test
+    void fullStateStopsGrowthUntilKeysAreDeletedAndCompacted() {
+        for (int batch = 0; member.node.state().memoryBytes() <= memory.stateBytes(); batch++) {
+            List<Command.Op> puts = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                String key = batch + "/" + i + "x".repeat(500);
+                puts.add(new Command.PutOp(TestMember.putCommand(key, "")));
+            }
+            await(member.node.propose(new Command.Txn(List.of(), puts, List.of())));
+        }
+
+        for (Command growth :
+                List.of(
+                        TestMember.putCommand("k", "v"),
+                        new Command.LeaseGrant(1, 60),
+                        new AuthCommand.RoleAdd("role"))) {
+            assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(growth)));
+        }
+        // An alarm that the apply loop has proposed may still be in flight.
+        while (member.node.state().alarms().isEmpty()) Thread.yield();
+        Alarm alarm = new Alarm(member.node.memberId(), Alarm.NOSPACE);
+        assertEquals(List.of(alarm), member.node.state().alarms());
+        assertNotNull(member.get("0/0" + "x".repeat(500)));
+        String capacity = "quorate_memory_capacity_bytes{share=\"state\"} ";
+        assertTrue(member.metricsText().contains(capacity), member::metricsText);
+
+        await(member.node.propose(new Command.DeleteRange(bytes("\0"), bytes("\0"), false)));
+        await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
+        await(member.node.propose(new Command.ClearAlarm(alarm)));
+        await(member.put("k", "v"));
+        await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
+        assertTrue(member.node.state().memoryBytes() < memory.stateBytes() / 10);
+        assertEquals(List.of(), member.node.state().alarms());
+    }
+
+    @Test
+    void alarmsOfUnknownMembersAreLimited() {
+        for (int id = 1; id <= 1024; id++) await(member.node.propose(raiseNoSpace(id)));
+
+        assertEquals(EtcdError.OVERLOADED, errorOf(member.node.propose(raiseNoSpace(1025))));
+        await(member.node.propose(raiseNoSpace(member.node.memberId())));
+    }
+
+    private static Command raiseNoSpace(long memberId) {
+        return new Command.RaiseAlarm(new Alarm(memberId, Alarm.NOSPACE));
+    }
+
+    @Test
+    void temporaryExcessRaisesAlarmOnlyIfLarge() {
+        AtomicLong used = new AtomicLong();
+        StateMemoryLimit limit = new StateMemoryLimit(100, used::get);
+        used.set(110);
+        assertFalse(limit.update(false, Compaction.POSSIBLE), "while catching up");
+        used.set(120);
+        assertFalse(limit.update(true, Compaction.RUNNING), "while compacting");
+        used.set(126);
+        assertTrue(limit.update(false, Compaction.RUNNING));
+        used.set(101);
+        assertFalse(limit.update(true, Compaction.POSSIBLE), "after shrinking");
+        used.set(102);
+        assertTrue(limit.update(true, Compaction.POSSIBLE));
+    }
+
+    @Test
+    void completeCompactionLeavesBoundedRoomForWrites() {
+        AtomicLong used = new AtomicLong(820);
+        StateMemoryLimit limit = new StateMemoryLimit(800, used::get);
+        Command put = TestMember.putCommand("k", "v");
+        assertFalse(limit.admits(put));
+
+        limit.update(true, Compaction.COMPLETE);
+        used.set(920);
+        assertFalse(limit.update(true, Compaction.POSSIBLE));
+        assertTrue(limit.admits(put));
+
+        used.set(1001);
+        limit.update(true, Compaction.COMPLETE);
+        assertFalse(limit.admits(put), "more than a quarter above the share");
+
+        used.set(100);
+        limit.update(true, Compaction.POSSIBLE);
+        used.set(801);
+        assertFalse(limit.admits(put), "the limit is the share again");
+    }
+}
