@@ -2,6 +2,7 @@ package io.quorate.jmh;
 
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.index.RecordCache;
 
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -35,7 +36,7 @@ public class KeyIndexBenchmark {
     @Param({"10000", "1000000"})
     public int keys;
 
-    private final KeyIndex index = new KeyIndex();
+    private final KeyIndex index = new KeyIndex(new RecordCache(0));
     private final SplittableRandom random = new SplittableRandom(7);
     private byte[][] allKeys;
     private KeyIndex.Node frozenRoot;
@@ -53,10 +54,10 @@ public class KeyIndexBenchmark {
 
     private void put(byte[] key) {
         long mainRevision = ++revision;
-        // Do not link older versions, or the heap would grow without bound.
         index.put(
-                key,
-                newest -> IndexEntry.put(key, mainRevision, 0, mainRevision, 1, 0, null, null));
+                key, newest -> IndexEntry.put(key, mainRevision, 0, mainRevision, 1, 0, 140, null));
+        // Compact now and then, or the heap would grow without bound.
+        if (random.nextInt(16) == 0) index.removeBefore(key, mainRevision, 0);
     }
 
     @Benchmark

@@ -2,12 +2,12 @@ package io.quorate.engine.state;
 
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthStore;
+import io.quorate.engine.state.index.RecordCache;
 import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.membership.DowngradeState;
 import io.quorate.engine.state.membership.Membership;
 import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexLoader;
-import io.quorate.engine.state.mvcc.RecordCache;
 import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.state.watch.EventHistory;
 import io.quorate.spi.storage.ReadView;
@@ -31,22 +31,28 @@ record StateComponents(
      * Loads all components from a view. Takes about one second per million records.
      *
      * @param history is reset to start after the view's revision
+     * @param leases is updated in place, so that two sets of leases are never on the heap
      * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
      */
     static StateComponents load(
-            ReadView view, StateStore store, StateOptions options, EventHistory history) {
+            ReadView view,
+            StateStore store,
+            StateOptions options,
+            EventHistory history,
+            LeaseStore leases) {
         MetaStore meta = new MetaStore(view);
         long compactRevision = Compactor.lastCompactRevision(meta);
-        IndexLoader indexLoader = IndexLoader.load(view);
+        RecordCache cache = new RecordCache(options.cacheBytes());
+        IndexLoader indexLoader = IndexLoader.load(view, cache);
         // Compaction may have deleted the record of the newest revision, which must not be reused.
         long revision = Math.max(indexLoader.lastRevision(), compactRevision);
-        LeaseStore leases = LeaseStore.load(view, indexLoader.index());
+        leases.load(view, indexLoader.index());
         history.reset(revision);
         WriteTxn writer =
                 new WriteTxn(
                         store,
                         indexLoader.index(),
-                        new RecordCache(options.cacheBytes()),
+                        cache,
                         history,
                         leases,
                         revision,

@@ -10,7 +10,9 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.CompatibilityMode;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
+import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.membership.Membership;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
@@ -49,6 +51,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -97,6 +100,10 @@ public final class StateMachine implements AutoCloseable {
     private final StateSeqLock seqLock = new StateSeqLock();
     private final RevisionPins pins = new RevisionPins();
     private final WatchHub watches;
+
+    /** Admits one hash at a time, because each keeps an old index root while it scans the store. */
+    private final ReentrantLock hashLock = new ReentrantLock(true);
+
     private volatile IndexSnapshot snapshot;
     private volatile CompatibilityMode compatibilityMode;
 
@@ -153,7 +160,8 @@ public final class StateMachine implements AutoCloseable {
     public static StateMachine open(StateStore store, StateOptions options, Executor dispatcher) {
         try (ReadView view = store.view()) {
             EventHistory history = new EventHistory(0, options.historyBytes());
-            StateComponents components = StateComponents.load(view, store, options, history);
+            StateComponents components =
+                    StateComponents.load(view, store, options, history, new LeaseStore());
             return new StateMachine(
                     store, options, components, new PersistentV2Store(view), history, dispatcher);
         }
@@ -513,11 +521,16 @@ public final class StateMachine implements AutoCloseable {
     public KvHash hashKv(long revision) {
         Optional<KvHash> cachedHash = components.compactor().hashes().findByRevision(revision);
         if (cachedHash.isPresent()) return cachedHash.get().withRevision(revision());
-        return read((index, records) -> {
-            if (revision < 0) return KvHasher.emptyHash(revision, index);
-            long hashRevision = new ReadTxn(index, records).readRevision(revision);
-            return new KvHasher(index, records, hashRevision).hash();
-        });
+        hashLock.lock();
+        try {
+            return read((index, records) -> {
+                if (revision < 0) return KvHasher.emptyHash(revision, index);
+                long hashRevision = new ReadTxn(index, records).readRevision(revision);
+                return new KvHasher(index, records, hashRevision).hash();
+            });
+        } finally {
+            hashLock.unlock();
+        }
     }
 
     /** Returns the cached hashes of the most recent compactions since startup, oldest first. */
@@ -567,9 +580,18 @@ public final class StateMachine implements AutoCloseable {
         return snapshot.root().liveKeys;
     }
 
-    /** Returns an estimate of the heap that the replicated state retains, in bytes. Thread-safe. */
+    /**
+     * Returns an upper bound on the heap that the replicated state retains, in bytes. It includes
+     * room for the tombstones of all live keys, so deleting keys never increases it. It does not
+     * depend on garbage collection, but may differ slightly between members and after a restart.
+     * Takes constant time. Thread-safe.
+     */
     public long memoryBytes() {
-        return keyCount() * 128;
+        IndexSnapshot current = snapshot;
+        return current.root().heapBytes()
+                + KeyIndex.deletionBytes(current.root(), current.revision())
+                + components.leases().memoryBytes()
+                + auth().memoryBytes();
     }
 
     /** Returns the compact revision, or -1 before the first compaction. */
@@ -662,7 +684,7 @@ public final class StateMachine implements AutoCloseable {
 
     /**
      * Returns the keys attached to a lease in ascending order, or an empty list if the lease does
-     * not exist. The arrays must not be modified.
+     * not exist. The list is a lazy view; see {@link LeaseStore#keys}.
      */
     public List<byte[]> leaseKeys(long id) {
         return components.leases().keys(id);
@@ -782,9 +804,12 @@ public final class StateMachine implements AutoCloseable {
     }
 
     private void reload() {
+        // The heap need not have room for both the old and the new index.
+        components.writer().index().discard();
+        publish(snapshot.applied());
         components.compactor().close();
         try (ReadView view = store.view()) {
-            components = StateComponents.load(view, store, options, history);
+            components = StateComponents.load(view, store, options, history, components.leases());
             v2Store.reloadFrom(view);
             if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {
                 putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());

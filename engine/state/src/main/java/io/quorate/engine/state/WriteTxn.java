@@ -7,6 +7,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.index.RecordCache;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.model.EtcdError;
@@ -15,7 +16,6 @@ import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
 import io.quorate.engine.state.mvcc.ReadTxn;
-import io.quorate.engine.state.mvcc.RecordCache;
 import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.TxnPlan;
 import io.quorate.engine.state.schema.KeyValueCodec;
@@ -225,9 +225,8 @@ final class WriteTxn {
     }
 
     private IndexEntry newVersion(
-            byte[] requestKey, @Nullable IndexEntry newestEntry, byte[] value, long lease) {
+            byte[] key, @Nullable IndexEntry newestEntry, byte[] value, long lease) {
         IndexEntry liveEntry = newestEntry == null || newestEntry.tombstone() ? null : newestEntry;
-        byte[] key = newestEntry == null ? requestKey : newestEntry.key;
         long mainRevision = revision + 1;
         long createRevision = liveEntry == null ? mainRevision : liveEntry.createRevision();
         long version = liveEntry == null ? 1 : liveEntry.version() + 1;
@@ -242,7 +241,7 @@ final class WriteTxn {
                         createRevision,
                         version,
                         lease,
-                        newestEntry,
+                        record.length,
                         record));
     }
 
@@ -263,11 +262,7 @@ final class WriteTxn {
                 newestEntry ->
                         addVersion(
                                 IndexEntry.tombstone(
-                                        entry.key,
-                                        revision + 1,
-                                        nextSubRevision,
-                                        newestEntry,
-                                        record)));
+                                        entry.key, revision + 1, nextSubRevision, record)));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.auth;
 
+import io.quorate.engine.state.index.HeapSize;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
@@ -41,6 +42,7 @@ public final class AuthState {
     private final long revision;
     private final Map<String, User> users;
     private final Map<String, Role> roles;
+    private final long memoryBytes;
 
     /** Merged permissions by user name, computed on demand. */
     private final Map<String, RangePermissions> permissionCache = new ConcurrentHashMap<>();
@@ -52,6 +54,19 @@ public final class AuthState {
         this.revision = revision;
         this.users = Map.copyOf(users);
         this.roles = Map.copyOf(roles);
+        this.memoryBytes =
+                users.values().stream().mapToLong(User::memoryBytes).sum()
+                        + roles.values().stream().mapToLong(Role::memoryBytes).sum();
+    }
+
+    /** Returns an upper bound on the heap used by the users and roles, in bytes. */
+    public long memoryBytes() {
+        return memoryBytes;
+    }
+
+    /** Returns an upper bound on the heap used by a name and a reference to it. */
+    static long memoryBytes(String name) {
+        return 32 + HeapSize.ofArray((long) Character.BYTES * name.length());
     }
 
     public boolean enabled() {

@@ -1,5 +1,7 @@
 package io.quorate.engine.state.auth;
 
+import io.quorate.engine.state.index.HeapSize;
+
 import java.util.List;
 
 /**
@@ -17,6 +19,13 @@ record User(
     /** Returns whether the user has the role root, which grants full access. */
     boolean isRoot() {
         return roles.contains(ROOT);
+    }
+
+    /** Returns an upper bound on the heap usage, including that of the maps during an update. */
+    long memoryBytes() {
+        long bytes = 192 + AuthState.memoryBytes(name) + HeapSize.ofArray(password.length);
+        for (String role : roles) bytes += AuthState.memoryBytes(role);
+        return bytes;
     }
 
     User withRoles(List<String> newRoles) {

@@ -2,68 +2,90 @@ package io.quorate.engine.state.index;
 
 import org.jspecify.annotations.Nullable;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-
 /**
- * One version of a key. The index holds the newest version, and each version links to the one that
- * it replaced. The apply thread creates entries and publishes them with the index; any thread may
- * read them.
+ * One version of a key. Immutable.
  *
- * <p>An entry is immutable, except for two references that can be cleared and are never set again:
- *
- * <ul>
- *   <li>{@code record} is cleared on eviction from the cache, which happens only after the record
- *       is committed. A reader that finds it missing can therefore open a view of the store and
- *       read it there.
- *   <li>{@code older} is cleared when compaction removes the older versions. A reader at a past
- *       revision must check afterwards whether that revision has been compacted.
- * </ul>
- *
- * <p>There is one entry per version, so its size matters. This class has only the fields for a
- * key's first version or a tombstone; {@link UpdateEntry} and {@link ExtendedEntry} add the others.
+ * <p>The index does not keep entries. It decodes a new one, of about 100 bytes plus the key, for
+ * each access, so neither entries nor their keys can be compared by identity. An entry that was
+ * read from the index leads to the older versions that the index had at that time, and keeps them
+ * on the heap. One that was created by {@link #put} or {@link #tombstone} has no older versions.
  */
-public sealed class IndexEntry {
-    private static final VarHandle RECORD;
-    private static final VarHandle OLDER;
-
-    static {
-        try {
-            MethodHandles.Lookup lookup = MethodHandles.lookup();
-            RECORD = lookup.findVarHandle(IndexEntry.class, "record", byte[].class);
-            OLDER = lookup.findVarHandle(IndexEntry.class, "older", IndexEntry.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
-
-    /** Shared by all versions of the key. */
+public final class IndexEntry {
+    /** Must not be modified. */
     public final byte[] key;
 
     public final long mainRevision;
+    private final int subRevision;
+    private final boolean tombstone;
+    private final long createRevision;
+    private final long version;
+    private final long lease;
+    private final int recordBytes;
 
-    /** The sub revision, or its bitwise complement for a tombstone. */
-    private final int encodedSubRevision;
+    /** The record of a new entry. */
+    private final byte @Nullable [] record;
 
-    private int recordBytes;
-    private @Nullable IndexEntry older;
-    private byte @Nullable [] record;
+    /** Where to look for the record of an entry that was read from the index. */
+    private final @Nullable RecordCache cache;
+
+    /** The older versions, or null if there are none. */
+    private final @Nullable Older older;
+
+    /**
+     * A position in the versions of a key: the rest of a block, followed by the blocks of a history
+     * from {@code nextBlock} onward.
+     */
+    record Older(byte[] block, int offset, History history, int nextBlock) {
+        static @Nullable Older of(byte[] block, int offset, History history, int nextBlock) {
+            if (offset < block.length) return new Older(block, offset, history, nextBlock);
+            if (nextBlock == history.blockCount()) return null;
+            return new Older(history.block(nextBlock), 0, history, nextBlock + 1);
+        }
+    }
+
+    IndexEntry(
+            byte[] key, VersionCodec fields, @Nullable Older older, @Nullable RecordCache cache) {
+        this.key = key;
+        this.mainRevision = fields.mainRevision;
+        this.subRevision = fields.subRevision;
+        this.tombstone = fields.tombstone;
+        this.createRevision = fields.createRevision;
+        this.version = fields.version;
+        this.lease = fields.lease;
+        this.recordBytes = fields.recordBytes;
+        this.record = null;
+        this.cache = cache;
+        this.older = older;
+    }
 
     private IndexEntry(
             byte[] key,
             long mainRevision,
-            int encodedSubRevision,
-            @Nullable IndexEntry older,
+            int subRevision,
+            boolean tombstone,
+            long createRevision,
+            long version,
+            long lease,
+            int recordBytes,
             byte @Nullable [] record) {
         this.key = key;
         this.mainRevision = mainRevision;
-        this.encodedSubRevision = encodedSubRevision;
-        this.older = older;
+        this.subRevision = subRevision;
+        this.tombstone = tombstone;
+        this.createRevision = createRevision;
+        this.version = version;
+        this.lease = lease;
+        this.recordBytes = recordBytes;
         this.record = record;
-        this.recordBytes = record == null ? 0 : record.length;
+        this.cache = null;
+        this.older = null;
     }
 
-    /** Returns the entry for a put, using the smallest class that can represent it. */
+    /**
+     * Returns the entry for a put.
+     *
+     * @param record the encoded record of {@code recordBytes} bytes, or null if it is in the store
+     */
     public static IndexEntry put(
             byte[] key,
             long mainRevision,
@@ -71,179 +93,91 @@ public sealed class IndexEntry {
             long createRevision,
             long version,
             long lease,
-            @Nullable IndexEntry older,
+            int recordBytes,
             byte @Nullable [] record) {
-        if (lease != 0 || version != (int) version) {
-            return new ExtendedEntry(
-                    key, mainRevision, subRevision, createRevision, version, lease, older, record);
-        }
-        return version == 1 && createRevision == mainRevision
-                ? new IndexEntry(key, mainRevision, subRevision, older, record)
-                : new UpdateEntry(
-                        key,
-                        mainRevision,
-                        subRevision,
-                        createRevision,
-                        (int) version,
-                        older,
-                        record);
+        return new IndexEntry(
+                key,
+                mainRevision,
+                subRevision,
+                false,
+                createRevision,
+                version,
+                lease,
+                recordBytes,
+                record);
     }
 
+    /**
+     * Returns the entry for a deletion.
+     *
+     * @param record the encoded record, or null if it is in the store
+     */
     public static IndexEntry tombstone(
-            byte[] key,
-            long mainRevision,
-            int subRevision,
-            @Nullable IndexEntry older,
-            byte @Nullable [] record) {
-        return new IndexEntry(key, mainRevision, ~subRevision, older, record);
-    }
-
-    /** Returns a copy of this version that links to {@code older} and shares its key array. */
-    public IndexEntry withOlder(IndexEntry older) {
-        return tombstone()
-                ? tombstone(older.key, mainRevision, subRevision(), older, record())
-                : put(
-                        older.key,
-                        mainRevision,
-                        subRevision(),
-                        createRevision(),
-                        version(),
-                        lease(),
-                        older,
-                        record());
-    }
-
-    /** An update of an existing key, without a lease. */
-    private static final class UpdateEntry extends IndexEntry {
-        private final long createRevision;
-        private final int version;
-
-        UpdateEntry(
-                byte[] key,
-                long mainRevision,
-                int subRevision,
-                long createRevision,
-                int version,
-                @Nullable IndexEntry older,
-                byte @Nullable [] record) {
-            super(key, mainRevision, subRevision, older, record);
-            this.createRevision = createRevision;
-            this.version = version;
-        }
-
-        @Override
-        public long createRevision() {
-            return createRevision;
-        }
-
-        @Override
-        public long version() {
-            return version;
-        }
-    }
-
-    /** A put with a lease, or with a version that does not fit in an int. */
-    private static final class ExtendedEntry extends IndexEntry {
-        private final long createRevision;
-        private final long version;
-        private final long lease;
-
-        ExtendedEntry(
-                byte[] key,
-                long mainRevision,
-                int subRevision,
-                long createRevision,
-                long version,
-                long lease,
-                @Nullable IndexEntry older,
-                byte @Nullable [] record) {
-            super(key, mainRevision, subRevision, older, record);
-            this.createRevision = createRevision;
-            this.version = version;
-            this.lease = lease;
-        }
-
-        @Override
-        public long createRevision() {
-            return createRevision;
-        }
-
-        @Override
-        public long version() {
-            return version;
-        }
-
-        @Override
-        public long lease() {
-            return lease;
-        }
+            byte[] key, long mainRevision, int subRevision, byte @Nullable [] record) {
+        return new IndexEntry(key, mainRevision, subRevision, true, 0, 0, 0, 0, record);
     }
 
     public int subRevision() {
-        return encodedSubRevision < 0 ? ~encodedSubRevision : encodedSubRevision;
+        return subRevision;
     }
 
     public boolean tombstone() {
-        return encodedSubRevision < 0;
+        return tombstone;
     }
 
     /** Returns the revision at which the key was last created, or 0 for a tombstone. */
     public long createRevision() {
-        return encodedSubRevision < 0 ? 0 : mainRevision;
+        return createRevision;
     }
 
     /** Returns the number of puts since the key was last created, or 0 for a tombstone. */
     public long version() {
-        return encodedSubRevision < 0 ? 0 : 1;
+        return version;
     }
 
     /** Returns the ID of the attached lease, or 0 if there is none. */
     public long lease() {
-        return 0;
+        return lease;
     }
 
-    /** Returns the encoded record, or null if it must be read from the store. */
+    /**
+     * Returns the encoded record, or null if it must be read from the store. A record is evicted
+     * from the cache only after its commit, so a view that is opened after this returned null
+     * contains it, unless it has been compacted.
+     */
     public byte @Nullable [] record() {
-        return (byte[]) RECORD.getAcquire(this);
+        return cache == null ? record : cache.get(mainRevision, subRevision);
     }
 
     /** Returns the length of the encoded record, whether or not it is cached. */
     public int recordBytes() {
-        return recordBytes;
+        // The record of a tombstone has only the key field: a tag, a length and the key.
+        return tombstone ? 1 + VersionCodec.varintBytes(key.length) + key.length : recordBytes;
     }
 
-    /** Sets the record length of an unpublished entry that was created without its record. */
-    public IndexEntry withRecordBytes(int length) {
-        recordBytes = length;
-        return this;
-    }
-
-    public void evictRecord() {
-        RECORD.setRelease(this, null);
-    }
-
+    /** Returns the version that this one replaced, or null if there is none in the index. */
     public @Nullable IndexEntry older() {
-        return (IndexEntry) OLDER.getAcquire(this);
+        return decode(older);
     }
 
-    public void setOlder(@Nullable IndexEntry entry) {
-        OLDER.setRelease(this, entry);
+    private @Nullable IndexEntry decode(@Nullable Older position) {
+        if (position == null) return null;
+        VersionCodec fields = new VersionCodec(position.block, position.offset);
+        Older next = Older.of(position.block, fields.end, position.history, position.nextBlock);
+        return new IndexEntry(key, fields, next, cache);
     }
 
     /**
      * Returns the newest version at or before a revision, which may be a tombstone, or null if
-     * there is none.
+     * there is none. Takes logarithmic time in the number of versions.
      */
     public @Nullable IndexEntry newestAt(long revision) {
-        IndexEntry entry = this;
-        while (entry != null && entry.mainRevision > revision) entry = entry.older();
-        return entry;
+        return newestBefore(revision, Integer.MAX_VALUE);
     }
 
     /** Returns the version that is visible at a revision, or null if the key did not exist then. */
     public @Nullable IndexEntry visibleAt(long revision) {
-        IndexEntry entry = newestAt(revision);
-        return entry == null || entry.tombstone() ? null : entry;
+        return visibleAt(revision, Integer.MAX_VALUE);
     }
 
     /**
@@ -251,17 +185,26 @@ public sealed class IndexEntry {
      * revision, or null if the key did not exist then.
      */
     public @Nullable IndexEntry visibleAt(long mainRevision, int subRevision) {
-        IndexEntry entry = newestAt(mainRevision);
-        while (entry != null
-                && entry.mainRevision == mainRevision
-                && entry.subRevision() >= subRevision) {
-            entry = entry.older();
-        }
-        return entry == null || entry.tombstone() ? null : entry;
+        IndexEntry entry = newestBefore(mainRevision, subRevision);
+        return entry == null || entry.tombstone ? null : entry;
+    }
+
+    private @Nullable IndexEntry newestBefore(long main, int sub) {
+        if (mainRevision < main || (mainRevision == main && subRevision < sub)) return this;
+        if (older == null) return null;
+        History history = older.history;
+        int index = history.lastBlockNotBefore(main, sub);
+        Older start =
+                index < older.nextBlock
+                        ? older
+                        : new Older(history.block(index), 0, history, index + 1);
+        int offset =
+                VersionCodec.firstBefore(start.block, start.offset, start.block.length, main, sub);
+        return decode(Older.of(start.block, offset, history, start.nextBlock));
     }
 
     /** Returns 1 for a put and 0 for a tombstone. */
     int liveCount() {
-        return encodedSubRevision < 0 ? 0 : 1;
+        return tombstone ? 0 : 1;
     }
 }

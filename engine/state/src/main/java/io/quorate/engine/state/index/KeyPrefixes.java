@@ -4,19 +4,18 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
-import java.util.function.IntFunction;
 
 /**
- * Abbreviated keys that speed up the search within a B+ tree node. A key's abbreviation is the
- * eight bytes that follow the common prefix of the node's keys, read as an unsigned number. A
- * binary search compares these contiguous numbers and usually dereferences only one key, which
- * avoids a cache miss per step.
+ * Abbreviated keys that speed up the search within an inner node. A key's abbreviation is the eight
+ * bytes that follow the common prefix of the node's keys, read as an unsigned number. A binary
+ * search compares these contiguous numbers and usually dereferences only one key, which avoids a
+ * cache miss per step.
  *
  * <p>Abbreviations are truncated or padded with zeros, so equal abbreviations do not imply equal
  * keys. Immutable.
  */
 final class KeyPrefixes {
-    static final KeyPrefixes EMPTY = new KeyPrefixes(0, new long[0]);
+    private static final KeyPrefixes EMPTY = new KeyPrefixes(0, new long[0]);
 
     private static final VarHandle BIG_ENDIAN_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -29,14 +28,15 @@ final class KeyPrefixes {
         this.abbreviatedKeys = abbreviatedKeys;
     }
 
-    static KeyPrefixes of(int count, IntFunction<byte[]> keys) {
+    static KeyPrefixes of(byte[][] keys) {
+        int count = keys.length;
         if (count == 0) return EMPTY;
-        byte[] first = keys.apply(0);
-        int mismatch = Arrays.mismatch(first, keys.apply(count - 1));
+        byte[] first = keys[0];
+        int mismatch = Arrays.mismatch(first, keys[count - 1]);
         int commonPrefixLength = mismatch < 0 ? first.length : mismatch;
         long[] abbreviatedKeys = new long[count];
         for (int i = 0; i < count; i++) {
-            abbreviatedKeys[i] = prefixOf(keys.apply(i), commonPrefixLength);
+            abbreviatedKeys[i] = prefixOf(keys[i], commonPrefixLength);
         }
         return new KeyPrefixes(commonPrefixLength, abbreviatedKeys);
     }
@@ -64,24 +64,8 @@ final class KeyPrefixes {
         return Long.compareUnsigned(abbreviatedKeys[i], abbreviatedKey);
     }
 
-    /** Returns a copy with a key inserted. The key must share the common prefix. */
-    KeyPrefixes insert(int index, byte[] key) {
-        long[] copy = new long[abbreviatedKeys.length + 1];
-        System.arraycopy(abbreviatedKeys, 0, copy, 0, index);
-        copy[index] = prefixOf(key, commonPrefixLength);
-        System.arraycopy(abbreviatedKeys, index, copy, index + 1, abbreviatedKeys.length - index);
-        return new KeyPrefixes(commonPrefixLength, copy);
-    }
-
-    KeyPrefixes remove(int index) {
-        long[] copy = new long[abbreviatedKeys.length - 1];
-        System.arraycopy(abbreviatedKeys, 0, copy, 0, index);
-        System.arraycopy(abbreviatedKeys, index + 1, copy, index, copy.length - index);
-        return new KeyPrefixes(commonPrefixLength, copy);
-    }
-
     /** Returns eight bytes of a key, starting at {@code from} and padded with zeros. */
-    static long prefixOf(byte[] key, int from) {
+    private static long prefixOf(byte[] key, int from) {
         if (key.length - from >= Long.BYTES) return (long) BIG_ENDIAN_LONG.get(key, from);
         long abbreviatedKey = 0;
         for (int i = from; i < key.length; i++) {

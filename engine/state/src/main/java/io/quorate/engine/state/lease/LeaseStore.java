@@ -3,6 +3,7 @@ package io.quorate.engine.state.lease;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.index.RecordCache;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
@@ -10,49 +11,47 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
 
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The leases and the keys attached to each. A key's lease is recorded in its {@link IndexEntry} and
- * its stored record; the key sets here are the reverse index.
+ * its stored record. The reverse index is a second {@link KeyIndex}, whose keys are a lease ID
+ * followed by an attached key.
  *
  * <p>The apply thread writes, and any thread reads. The attachments and detachments of a command
  * become visible atomically when the command ends.
  */
 public final class LeaseStore {
-    private final Map<Long, LeaseEntry> leasesById = new ConcurrentHashMap<>();
+    /** The heap used per lease: about 110 bytes here, and the rest by the leader's timers. */
+    private static final int LEASE_BYTES = 320;
 
-    /** The attachments and detachments of the current command, in order. */
-    private final List<AttachmentChange> pendingChanges = new ArrayList<>();
+    private final Map<Long, Lease> leasesById = new ConcurrentHashMap<>();
+    private KeyIndex attachments = new KeyIndex(new RecordCache(0));
+    private volatile KeyIndex.Node publishedAttachments = attachments.freeze();
 
-    private LeaseStore() {}
-
-    /** Loads the leases from a view, and their attached keys from the index. */
-    public static LeaseStore load(ReadView view, KeyIndex index) {
-        LeaseStore leases = new LeaseStore();
+    /**
+     * Replaces the leases with those in a view, and their attached keys with those in the index.
+     * Meanwhile, readers see some of the old leases, some of the new ones, and all that are both.
+     */
+    public void load(ReadView view, KeyIndex index) {
+        leasesById.keySet().removeIf(id -> view.get(Keyspaces.LEASE, LeaseCodec.key(id)) == null);
         try (Cursor cursor = view.cursor(Keyspaces.LEASE, null, null, false)) {
-            while (cursor.next()) leases.add(LeaseCodec.decode(cursor.key(), cursor.value()));
+            while (cursor.next()) add(LeaseCodec.decode(cursor.key(), cursor.value()));
         }
-        if (!leases.leasesById.isEmpty()) leases.attachIndexedKeys(index);
-        return leases;
-    }
-
-    private void attachIndexedKeys(KeyIndex index) {
-        KeyIndex.ascend(
-                index.root(),
-                null,
-                null,
-                newest -> {
-                    attach(newest.lease(), newest.key);
-                    return true;
-                });
+        attachments = new KeyIndex(new RecordCache(0));
+        if (!leasesById.isEmpty()) {
+            KeyIndex.ascend(
+                    index.root(),
+                    null,
+                    null,
+                    newest -> {
+                        reassign(newest.key, 0, newest.lease());
+                        return true;
+                    });
+        }
         endCommand();
     }
 
@@ -61,28 +60,29 @@ public final class LeaseStore {
     }
 
     public Optional<Lease> get(long id) {
-        return Optional.ofNullable(leasesById.get(id)).map(entry -> entry.lease);
+        return Optional.ofNullable(leasesById.get(id));
     }
 
     public List<Lease> all() {
-        List<Lease> leases = new ArrayList<>(leasesById.size());
-        leasesById.values().forEach(entry -> leases.add(entry.lease));
-        return leases;
+        return new ArrayList<>(leasesById.values());
     }
 
     /**
      * Returns the keys attached to a lease in ascending order, or an empty list if the lease does
      * not exist.
+     *
+     * <p>The list is an immutable view as of the last completed command. It decodes keys on access,
+     * so iterating over it needs constant memory; {@code size} and {@code get} take logarithmic
+     * time. It keeps that state of the reverse index on the heap.
      */
     public List<byte[]> keys(long id) {
-        LeaseEntry entry = leasesById.get(id);
-        if (entry == null) return List.of();
-        byte[][] keys;
-        synchronized (this) {
-            keys = entry.keys.toArray(byte[][]::new);
-        }
-        Arrays.sort(keys, Arrays::compareUnsigned);
-        return List.of(keys);
+        KeyIndex.Node root = publishedAttachments;
+        return exists(id) ? new AttachedKeys(root, id) : List.of();
+    }
+
+    /** Returns an upper bound on the heap used by the leases and the reverse index, in bytes. */
+    public long memoryBytes() {
+        return (long) LEASE_BYTES * leasesById.size() + publishedAttachments.heapBytes();
     }
 
     /** Creates a lease. The proposer has already enforced the minimum TTL. */
@@ -99,11 +99,11 @@ public final class LeaseStore {
     /** Persists the remaining TTLs. Leases that no longer exist are skipped. */
     public void checkpoint(Command.LeaseCheckpoint command, WriteBatch batch) {
         for (Command.Checkpoint checkpoint : command.checkpoints()) {
-            LeaseEntry entry = leasesById.get(checkpoint.id());
-            if (entry == null) continue;
-            Lease oldLease = entry.lease;
-            entry.lease = new Lease(oldLease.id(), oldLease.ttl(), checkpoint.remainingTtl());
-            LeaseCodec.put(entry.lease, batch);
+            Lease oldLease = leasesById.get(checkpoint.id());
+            if (oldLease == null) continue;
+            Lease lease = new Lease(oldLease.id(), oldLease.ttl(), checkpoint.remainingTtl());
+            LeaseCodec.put(lease, batch);
+            add(lease);
         }
     }
 
@@ -114,56 +114,22 @@ public final class LeaseStore {
     }
 
     private void add(Lease lease) {
-        leasesById.put(lease.id(), new LeaseEntry(lease));
+        leasesById.put(lease.id(), lease);
     }
 
-    /**
-     * Moves a key from one lease to another. A lease ID of 0 means no lease.
-     *
-     * @param key the array that all versions of the key share in the index
-     */
+    /** Moves a key from one lease to another. A lease ID of 0 means no lease. */
     public void reassign(byte[] key, long oldLease, long newLease) {
         if (oldLease == newLease) return;
-        if (oldLease != 0 && exists(oldLease)) {
-            pendingChanges.add(new AttachmentChange(oldLease, key, false));
-        }
-        attach(newLease, key);
-    }
-
-    private void attach(long id, byte[] key) {
-        if (id != 0) pendingChanges.add(new AttachmentChange(id, key, true));
+        if (oldLease != 0) attachments.remove(AttachedKeys.indexKey(oldLease, key));
+        // Ignore a stored key whose lease does not exist.
+        if (newLease == 0 || !exists(newLease)) return;
+        byte[] indexKey = AttachedKeys.indexKey(newLease, key);
+        // Only the key matters, so use the version with the shortest encoding.
+        attachments.put(indexKey, absent -> IndexEntry.put(indexKey, 0, 0, 0, 1, 0, 0, null));
     }
 
     /** Publishes the attachments and detachments of the current command. */
     public void endCommand() {
-        if (pendingChanges.isEmpty()) return;
-        synchronized (this) {
-            pendingChanges.forEach(this::applyChange);
-        }
-        pendingChanges.clear();
-    }
-
-    private void applyChange(AttachmentChange change) {
-        LeaseEntry entry = leasesById.get(change.id);
-        if (entry == null) return; // ignore a stored key whose lease does not exist
-        if (change.attach) entry.keys.add(change.key);
-        else entry.keys.remove(change.key);
-    }
-
-    private record AttachmentChange(long id, byte[] key, boolean attach) {}
-
-    private static final class LeaseEntry {
-        volatile Lease lease;
-
-        /**
-         * Compared by identity, because all versions of a live key share one array. The initial
-         * capacity is small, because there may be many leases with a single key. Guarded by the
-         * enclosing instance.
-         */
-        final Set<byte[]> keys = Collections.newSetFromMap(new IdentityHashMap<>(1));
-
-        LeaseEntry(Lease lease) {
-            this.lease = lease;
-        }
+        publishedAttachments = attachments.freeze();
     }
 }

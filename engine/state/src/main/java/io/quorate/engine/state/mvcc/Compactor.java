@@ -184,24 +184,21 @@ public final class Compactor {
 
     private void compactRecord(byte[] revisionKey, byte[] record, WriteBatch batch) {
         byte[] key = codec.read(record).key();
-        IndexEntry newerVersion = null;
-        IndexEntry newestAtTarget = KeyIndex.get(index.root(), key);
-        while (newestAtTarget != null && newestAtTarget.mainRevision > targetRevision) {
-            newerVersion = newestAtTarget;
-            newestAtTarget = newestAtTarget.older();
-        }
+        IndexEntry newest = KeyIndex.get(index.root(), key);
+        IndexEntry newestAtTarget = newest == null ? null : newest.newestAt(targetRevision);
         boolean isNewest =
                 newestAtTarget != null
                         && newestAtTarget.mainRevision == RevisionKey.mainRevision(revisionKey)
                         && newestAtTarget.subRevision() == RevisionKey.subRevision(revisionKey);
         if (hasher != null) hasher.add(revisionKey, record, isNewest);
         if (newestAtTarget != null && isNewest) {
-            newestAtTarget.setOlder(null);
-            if (!newestAtTarget.tombstone() || newestAtTarget.mainRevision == targetRevision) {
+            long main = newestAtTarget.mainRevision;
+            int sub = newestAtTarget.subRevision();
+            if (!newestAtTarget.tombstone() || main == targetRevision) {
+                if (newestAtTarget.older() != null) index.removeBefore(key, main, sub);
                 return;
             }
-            if (newerVersion == null) index.remove(key);
-            else newerVersion.setOlder(null);
+            index.removeBefore(key, main, sub + 1);
         }
         batch.delete(Keyspaces.KEY, revisionKey);
         deletedRecords++;

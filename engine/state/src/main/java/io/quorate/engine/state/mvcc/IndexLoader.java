@@ -1,24 +1,21 @@
 package io.quorate.engine.state.mvcc;
 
 import io.quorate.engine.state.index.IndexEntry;
-import io.quorate.engine.state.index.IndexEntrySorter;
 import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.index.RecordCache;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 
-import java.util.Arrays;
-
 /**
  * Rebuilds the key index from the stored records, which are in revision order. Records that an
  * unfinished compaction has yet to delete are indexed too, and the compaction removes them when it
  * resumes.
  *
- * <p>Values are not read. The entries are sorted by key and bulk-loaded, because inserting them one
- * by one touches nodes all over the heap, which costs several times as much in cache misses and
- * garbage collection.
+ * <p>Values are not read. The versions are added one by one, as they were when they were applied,
+ * so loading needs no memory besides the index.
  */
 public final class IndexLoader {
     /**
@@ -37,28 +34,21 @@ public final class IndexLoader {
     private final byte[] prefix = new byte[PREFIX_BYTES];
     private final byte[] suffix = new byte[SUFFIX_BYTES];
 
-    /**
-     * Initially holds one entry per version. After {@link #chainVersions}, holds the newest version
-     * of each key.
-     */
-    private IndexEntry[] entries = new IndexEntry[64];
-
-    private int entryCount;
-    private final long lastRevision;
     private final KeyIndex index;
+    private long lastRevision = 1;
 
-    private IndexLoader(Cursor cursor) {
-        while (cursor.next()) add(readEntry(cursor));
-        lastRevision = entryCount == 0 ? 1 : entries[entryCount - 1].mainRevision;
-        IndexEntrySorter.sort(entries, entryCount);
-        chainVersions();
-        index = KeyIndex.bulkLoad(entries, entryCount);
-        entries = new IndexEntry[0]; // free the array
+    private IndexLoader(Cursor cursor, RecordCache cache) {
+        index = new KeyIndex(cache);
+        while (cursor.next()) {
+            IndexEntry entry = readEntry(cursor);
+            index.put(entry.key, newest -> entry);
+            lastRevision = entry.mainRevision;
+        }
     }
 
-    public static IndexLoader load(ReadView view) {
+    public static IndexLoader load(ReadView view, RecordCache cache) {
         try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
-            return new IndexLoader(cursor);
+            return new IndexLoader(cursor, cache);
         }
     }
 
@@ -71,11 +61,6 @@ public final class IndexLoader {
         return lastRevision;
     }
 
-    private void add(IndexEntry entry) {
-        if (entryCount == entries.length) entries = Arrays.copyOf(entries, 2 * entryCount);
-        entries[entryCount++] = entry;
-    }
-
     private IndexEntry readEntry(Cursor cursor) {
         byte[] revisionKey = cursor.key();
         int length = cursor.readValuePrefixAndSuffix(prefix, suffix);
@@ -83,32 +68,16 @@ public final class IndexLoader {
         long mainRevision = RevisionKey.mainRevision(revisionKey);
         int subRevision = (int) RevisionKey.subRevision(revisionKey);
         if (RevisionKey.isTombstone(revisionKey)) {
-            return IndexEntry.tombstone(codec.key(), mainRevision, subRevision, null, null)
-                    .withRecordBytes(length);
+            return IndexEntry.tombstone(codec.key(), mainRevision, subRevision, null);
         }
         return IndexEntry.put(
-                        codec.key(),
-                        mainRevision,
-                        subRevision,
-                        codec.createRevision(),
-                        codec.version(),
-                        codec.lease(),
-                        null,
-                        null)
-                .withRecordBytes(length);
-    }
-
-    private void chainVersions() {
-        int keyCount = 0;
-        for (int i = 0; i < entryCount; i++) {
-            IndexEntry entry = entries[i];
-            entries[i] = null; // release the unlinked entry early, because heap usage peaks here
-            IndexEntry older = keyCount == 0 ? null : entries[keyCount - 1];
-            if (older == null || !Arrays.equals(older.key, entry.key)) entries[keyCount++] = entry;
-            else {
-                entries[keyCount - 1] = entry.withOlder(older).withRecordBytes(entry.recordBytes());
-            }
-        }
-        entryCount = keyCount;
+                codec.key(),
+                mainRevision,
+                subRevision,
+                codec.createRevision(),
+                codec.version(),
+                codec.lease(),
+                length,
+                null);
     }
 }

@@ -3,16 +3,19 @@ package io.quorate.engine.state.mvcc;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
-import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
@@ -28,13 +31,23 @@ import java.util.zip.CRC32C;
  * </ul>
  *
  * <p>The records are selected from the index, so the hash does not depend on the progress of
- * physical compaction.
+ * physical compaction. They are streamed from the store, so memory use does not depend on their
+ * number.
  */
 public final class KvHasher {
     private final IndexSnapshot snapshot;
     private final RecordReader recordReader;
     private final long revision;
-    private final List<IndexEntry> includedEntries = new ArrayList<>();
+    private final KeyValueCodec codec = new KeyValueCodec();
+
+    /** The included records that may not be in the store yet, by their key in the store. */
+    private final NavigableMap<byte[], byte[]> cachedRecords =
+            new TreeMap<>(Arrays::compareUnsigned);
+
+    private boolean anyKeyExists;
+
+    /** The number of included records that have not been hashed yet. */
+    private long remainingRecords;
 
     /**
      * Creates a hasher.
@@ -56,7 +69,7 @@ public final class KvHasher {
     }
 
     public KvHash hash() {
-        boolean anyKeyExists =
+        anyKeyExists =
                 new ReadTxn(snapshot, recordReader)
                                 .count(new KeyRange(new byte[0], null, false), revision)
                         > 0;
@@ -65,59 +78,73 @@ public final class KvHasher {
                 null,
                 null,
                 newest -> {
-                    collectIncludedVersions(newest, anyKeyExists);
+                    countIncludedVersions(newest);
                     return true;
                 });
-        includedEntries.sort(
-                Comparator.<IndexEntry>comparingLong(entry -> entry.mainRevision)
-                        .thenComparingInt(IndexEntry::subRevision));
         return new KvHash(
                 computeChecksum(), snapshot.compactRevision(), revision, snapshot.revision());
     }
 
-    private void collectIncludedVersions(IndexEntry newest, boolean anyKeyExists) {
-        IndexEntry visibleVersion = newest.visibleAt(revision);
-        long compactRevision = snapshot.compactRevision();
-        for (IndexEntry entry = newest.newestAt(revision); entry != null; entry = entry.older()) {
-            if (entry.mainRevision > compactRevision) includedEntries.add(entry);
-            else {
-                if (!entry.tombstone() && (entry == visibleVersion || !anyKeyExists)) {
-                    includedEntries.add(entry);
-                }
-                return; // Compaction deletes all older versions.
-            }
+    private void countIncludedVersions(IndexEntry newest) {
+        IndexEntry entry = newest.newestAt(revision);
+        while (entry != null && entry.mainRevision > snapshot.compactRevision()) {
+            count(entry);
+            entry = entry.older();
         }
+        IndexEntry oldest = includedCompactedVersion(newest);
+        if (oldest != null) count(oldest);
+    }
+
+    private void count(IndexEntry entry) {
+        remainingRecords++;
+        byte[] record = entry.record();
+        if (record != null) cachedRecords.put(RevisionKey.of(entry), record);
+    }
+
+    /** Returns the version at or before the compact revision that is hashed, if there is one. */
+    private @Nullable IndexEntry includedCompactedVersion(IndexEntry newest) {
+        IndexEntry kept = newest.visibleAt(snapshot.compactRevision());
+        if (kept == null || !anyKeyExists) return kept;
+        IndexEntry visible = newest.visibleAt(revision);
+        return visible != null && visible.mainRevision == kept.mainRevision ? kept : null;
     }
 
     private int computeChecksum() {
-        byte[][] cachedRecords = new byte[includedEntries.size()][];
-        for (int i = 0; i < cachedRecords.length; i++) {
-            cachedRecords[i] = includedEntries.get(i).record();
-        }
-        // Records that are not cached now are committed, so a view opened after this point has
-        // them.
+        // Records that were not cached are committed, so a view opened now has them.
         ReadView view = recordReader.view(revision);
-        // A compaction that started after the snapshot was taken may have unlinked versions that
-        // belong in the hash.
+        // A compaction that started after the snapshot was taken may have deleted some of them.
         recordReader.checkNotCompacted(snapshot.compactRevision());
         CRC32C crc = new CRC32C();
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
-        try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
-            for (int i = 0; i < cachedRecords.length; i++) {
-                byte[] key = RevisionKey.of(includedEntries.get(i));
-                crc.update(key);
-                crc.update(cachedRecords[i] != null ? cachedRecords[i] : seek(cursor, key));
+        byte[] end = RevisionKey.of(revision + 1, 0, false);
+        byte[] lastKey = {};
+        try (Cursor cursor = view.cursor(Keyspaces.KEY, null, end, false)) {
+            while (cursor.next()) {
+                lastKey = cursor.key();
+                byte[] record = cursor.value();
+                if (isIncluded(lastKey, record)) add(crc, lastKey, record);
             }
+        }
+        cachedRecords.tailMap(lastKey, false).forEach((key, record) -> add(crc, key, record));
+        if (remainingRecords != 0) {
+            throw new StorageException.CorruptionException(
+                    "keyspace key does not have the same records as the key index; restore this"
+                            + " member from a snapshot or from its peers",
+                    null);
         }
         return (int) crc.getValue();
     }
 
-    /**
-     * Advances the cursor to a key and returns its value. Keys must be requested in ascending
-     * order.
-     */
-    private static byte[] seek(Cursor cursor, byte[] key) {
-        while (cursor.next()) if (Arrays.equals(cursor.key(), key)) return cursor.value();
-        throw RecordReader.missingRecordException(key);
+    private boolean isIncluded(byte[] revisionKey, byte[] record) {
+        if (RevisionKey.mainRevision(revisionKey) > snapshot.compactRevision()) return true;
+        IndexEntry newest = KeyIndex.get(snapshot.root(), codec.read(record).key());
+        IndexEntry included = newest == null ? null : includedCompactedVersion(newest);
+        return included != null && Arrays.equals(RevisionKey.of(included), revisionKey);
+    }
+
+    private void add(CRC32C crc, byte[] revisionKey, byte[] record) {
+        crc.update(revisionKey);
+        crc.update(record);
+        remainingRecords--;
     }
 }

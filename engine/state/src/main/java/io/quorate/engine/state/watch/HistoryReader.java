@@ -251,10 +251,7 @@ final class HistoryReader {
 
     private static byte @Nullable [] readPrevious(
             WatchEvent event, StateStore store, Supplier<IndexSnapshot> snapshotSupplier) {
-        IndexEntry newest = event.entry();
-        if (newest == null) {
-            newest = KeyIndex.get(snapshotSupplier.get().root(), event.key());
-        }
+        IndexEntry newest = KeyIndex.get(snapshotSupplier.get().root(), event.key());
         IndexEntry previousVersion = newest == null ? null : newest.visibleAt(event.revision() - 1);
         if (previousVersion == null) return null;
         byte[] record = previousVersion.record();

@@ -17,57 +17,120 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Verifies that the index uses no more heap than the README states, because tens of millions of
- * keys must fit in a few GiB. Sizes are computed for HotSpot's layout with compressed oops: a
- * 12-byte header, 4-byte references and 8-byte alignment.
+ * Verifies that the index uses no more heap than it reports and than the README states. Sizes are
+ * computed for HotSpot's layout with compressed oops: a 12-byte header, 4-byte references and
+ * 8-byte alignment.
  */
 class IndexMemoryTest {
     private static final int KEY_COUNT = 50_000;
 
+    private final RecordCache cache = new RecordCache(0);
+    private final KeyIndex index = new KeyIndex(cache);
+    private final Random random = new Random(1);
+
+    /** Starts where revisions take as many bytes as in a store with millions of keys. */
+    private long revision = 3_000_000;
+
     @Test
-    void entrySizeDependsOnFieldsInUse() {
-        byte[] key = Requests.bytes("k");
-        IndexEntry first = IndexEntry.put(key, 2, 0, 2, 1, 0, null, null);
-        assertEquals(40, shallowSize(first));
-        assertEquals(40, shallowSize(IndexEntry.tombstone(key, 3, 0, first, null)));
-        assertEquals(56, shallowSize(IndexEntry.put(key, 3, 0, 2, 2, 0, first, null)));
-        assertEquals(64, shallowSize(IndexEntry.put(key, 3, 0, 2, 2, 7, first, null)));
+    void sequentialKeyTakesLessThanSixteenBytes() {
+        for (int i = 0; i < KEY_COUNT; i++) put(Requests.bytes("/registry/pods/%08d".formatted(i)));
+        assertRetainsLessThan(16L * KEY_COUNT);
     }
 
     @Test
-    void overheadPerKeyIsBelowSixtyBytes() {
-        List<IndexEntry> entries = new ArrayList<>();
-        for (int i = 0; i < KEY_COUNT; i++) {
-            byte[] key = Requests.bytes("/registry/pods/%08d".formatted(i));
-            entries.add(IndexEntry.put(key, i, 0, i, 1, 0, null, null));
+    void randomKeyTakesLessThanTwelveBytesMoreThanItsLength() {
+        for (int i = 0; i < KEY_COUNT; i++) put(randomKey(16));
+        assertRetainsLessThan((16L + 12) * KEY_COUNT);
+    }
+
+    @Test
+    void olderVersionTakesLessThanSixteenBytes() {
+        for (int i = 0; i < KEY_COUNT; i++) put(Requests.bytes("key" + i % 100));
+        assertRetainsLessThan(16L * KEY_COUNT);
+    }
+
+    @Test
+    void versionsOfLongKeyShareOneCopy() {
+        for (int i = 0; i < 100; i++) {
+            byte[] key = randomKey(10_000);
+            for (int version = 0; version < 20; version++) put(key.clone());
         }
-        KeyIndex bulkLoadedIndex = KeyIndex.bulkLoad(entries.toArray(IndexEntry[]::new), KEY_COUNT);
-        assertBytesPerKeyBelow(55, bulkLoadedIndex);
-
-        KeyIndex incrementalIndex = new KeyIndex();
-        Collections.shuffle(entries, new Random(1));
-        for (IndexEntry entry : entries) incrementalIndex.put(entry.key, newest -> entry);
-        assertBytesPerKeyBelow(60, incrementalIndex);
+        assertRetainsLessThan(100 * 11_000);
     }
 
-    private static void assertBytesPerKeyBelow(int limit, KeyIndex index) {
-        double bytesPerKey = (double) retainedSize(index.root()) / KEY_COUNT;
-        assertTrue(bytesPerKey < limit, bytesPerKey + " bytes per key");
+    @Test
+    void compactionReleasesOlderVersions() {
+        for (int i = 0; i < KEY_COUNT; i++) put(Requests.bytes("key" + i % 1000));
+        for (int i = 0; i < 1000; i++) {
+            index.removeBefore(Requests.bytes("key" + i), revision - 999, 0);
+        }
+        assertRetainsLessThan(30 * 1000);
     }
 
-    /** Returns the size of all objects reachable from {@code root}, excluding the keys. */
-    private static long retainedSize(Object root) {
+    @Test
+    void deletingAllKeysFitsInReserveWhileOldRootIsPublished() {
+        for (int i = 0; i < KEY_COUNT; i++) put(randomKey(16));
+        KeyIndex.Node published = index.freeze();
+        long reserved = published.heapBytes() + KeyIndex.deletionBytes(published, revision);
+        int[] subRevision = {0};
+        KeyIndex.ascend(
+                published,
+                null,
+                null,
+                live -> {
+                    IndexEntry tombstone =
+                            IndexEntry.tombstone(live.key, revision + 1, subRevision[0]++, null);
+                    index.put(live.key, newest -> tombstone);
+                    return true;
+                });
+        assertEquals(0, index.root().liveKeys);
+        assertRetainsLessThan(reserved + 1);
+        long bothRoots = retainedSize(new Object[] {published, index.root()});
+        assertTrue(bothRoots < reserved * 1.05, bothRoots + " bytes, reserved " + reserved);
+    }
+
+    private byte[] randomKey(int length) {
+        byte[] key = new byte[length];
+        random.nextBytes(key);
+        return key;
+    }
+
+    private void put(byte[] key) {
+        revision++;
+        index.put(
+                key,
+                newest -> {
+                    long createRevision = newest == null ? revision : newest.createRevision();
+                    long version = newest == null ? 1 : newest.version() + 1;
+                    return IndexEntry.put(key, revision, 0, createRevision, version, 0, 140, null);
+                });
+    }
+
+    /** Also checks that the reported size is at most 10% above the measured one. */
+    private void assertRetainsLessThan(long limit) {
+        long reported = index.root().heapBytes();
+        long measured = retainedSize(index.root());
+        String sizes = "reported %d, measured %d, limit %d".formatted(reported, measured, limit);
+        assertTrue(measured <= reported && reported <= measured * 1.1 && reported < limit, sizes);
+    }
+
+    /** Returns the size of all objects reachable from {@code root}, excluding the record cache. */
+    private long retainedSize(Object root) {
         Set<Object> visitedObjects = Collections.newSetFromMap(new IdentityHashMap<>());
+        visitedObjects.add(cache);
         ArrayDeque<Object> pendingObjects = new ArrayDeque<>(List.of(root));
         long bytes = 0;
         while (!pendingObjects.isEmpty()) {
             Object object = pendingObjects.pop();
-            if (object instanceof byte[] || !visitedObjects.add(object)) continue;
+            if (!visitedObjects.add(object)) continue;
             bytes += shallowSize(object);
             if (object instanceof Object[] array) {
                 for (Object element : array) if (element != null) pendingObjects.push(element);
+            } else if (object instanceof AtomicReference<?> reference) {
+                pendingObjects.push(reference.get());
             } else if (!object.getClass().isArray()) {
                 for (Field field : instanceFields(object.getClass())) {
                     Object next = field.getType().isPrimitive() ? null : readField(field, object);
@@ -92,6 +155,7 @@ class IndexMemoryTest {
     }
 
     private static int fieldSize(Class<?> type) {
+        if (type == byte.class) return 1;
         if (type == long.class) return 8;
         if (type == int.class || !type.isPrimitive()) return 4;
         throw new IllegalArgumentException("unsupported field type: " + type);

@@ -1,12 +1,16 @@
 package io.quorate.engine.state.index;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -15,15 +19,49 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Compares the index with a {@link TreeMap}, and verifies that frozen trees never change. */
 class KeyIndexTest {
     private static final HexFormat HEX = HexFormat.of();
 
-    private KeyIndex index = new KeyIndex();
-    private final NavigableMap<byte[], IndexEntry> model = new TreeMap<>(Arrays::compareUnsigned);
+    private final KeyIndex index = new KeyIndex(new RecordCache(0));
 
-    private record FrozenTree(KeyIndex.Node root, NavigableMap<byte[], IndexEntry> model) {}
+    /** The versions of each key, from newest to oldest. The lists are immutable. */
+    private final NavigableMap<byte[], List<Version>> model =
+            new TreeMap<>(Arrays::compareUnsigned);
+
+    private long mainRevision = 1;
+    private int subRevision;
+
+    private record FrozenTree(KeyIndex.Node root, NavigableMap<byte[], List<Version>> model) {}
+
+    private record Version(
+            String key,
+            long main,
+            int sub,
+            boolean tombstone,
+            long createRevision,
+            long version,
+            long lease,
+            int recordBytes) {
+        static Version of(IndexEntry entry) {
+            if (entry == null) return null;
+            return new Version(
+                    new String(entry.key, StandardCharsets.ISO_8859_1),
+                    entry.mainRevision,
+                    entry.subRevision(),
+                    entry.tombstone(),
+                    entry.createRevision(),
+                    entry.version(),
+                    entry.lease(),
+                    entry.recordBytes());
+        }
+
+        boolean isBefore(long otherMain, int otherSub) {
+            return main < otherMain || (main == otherMain && sub < otherSub);
+        }
+    }
 
     @Test
     void frozenTreesMatchModelAndNeverChange() {
@@ -36,42 +74,49 @@ class KeyIndexTest {
     }
 
     private void runRandomOperations(Random random) {
+        long emptyBytes = index.root().heapBytes();
         List<FrozenTree> frozenTrees = new ArrayList<>();
         for (int phase = 0; phase < 12; phase++) {
-            if (phase % 5 == 4) index = bulkLoad();
             // Alternate between growing and shrinking, so that nodes are split, merged and removed.
-            int putPercent = phase % 3 == 2 ? 15 : 70;
+            int putPercent = phase % 3 == 2 ? 15 : 80;
+            mainRevision += 1L << 5 * phase;
             for (int i = 0; i < 6000; i++) {
-                if (random.nextInt(100) < putPercent) {
-                    put(randomKey(random, phase), i, random.nextInt(4) == 0);
-                } else removeRandomKey(random);
+                if (random.nextInt(100) >= putPercent) removeRandomVersions(random);
+                else if (random.nextInt(4) == 0) delete(existingKey(random));
+                else put(randomKey(random, phase), random);
+                if (random.nextInt(3) == 0) {
+                    mainRevision++;
+                    subRevision = 0;
+                }
                 if (random.nextInt(5) == 0) index.freeze();
             }
             frozenTrees.add(freeze());
             assertMatchesModel(frozenTrees.getLast(), random);
         }
-        while (!model.isEmpty()) removeRandomKey(random);
+        mainRevision++;
+        for (byte[] key : List.copyOf(model.keySet())) delete(key);
         frozenTrees.add(freeze());
+        while (!model.isEmpty()) removeRandomVersions(random);
+        frozenTrees.add(freeze());
+        assertEquals(emptyBytes, index.root().heapBytes());
         for (FrozenTree snapshot : frozenTrees) assertMatchesModel(snapshot, random);
     }
 
-    /** Returns a bulk-loaded index with the same keys, as after a restart. */
-    private KeyIndex bulkLoad() {
-        return KeyIndex.bulkLoad(model.values().toArray(IndexEntry[]::new), model.size());
-    }
-
     private FrozenTree freeze() {
-        NavigableMap<byte[], IndexEntry> copy = new TreeMap<>(Arrays::compareUnsigned);
-        copy.putAll(model);
-        return new FrozenTree(index.freeze(), copy);
+        return new FrozenTree(index.freeze(), new TreeMap<>(model));
     }
 
     /**
-     * Returns a random key. Depending on the phase, it is a number under one of two prefixes, or
-     * comes from a small alphabet, so that keys are short, share long prefixes or contain zero
-     * bytes.
+     * Returns a random key. A few are hot, and some are about as long as a page allows. Depending
+     * on the phase, the others are a number under one of two prefixes, or come from a small
+     * alphabet, so that keys are short, share long prefixes or contain zero bytes.
      */
     private static byte[] randomKey(Random random, int phase) {
+        int kind = random.nextInt(20);
+        if (kind == 0) return Requests.bytes("a" + random.nextInt(3));
+        if (kind == 1) {
+            return Requests.bytes("a5".repeat(125 + random.nextInt(4)) + random.nextInt(120));
+        }
         if (phase % 4 == 3) {
             byte[] key = new byte[random.nextInt(14)];
             for (int i = 0; i < key.length; i++) key[i] = (byte) (random.nextInt(5) / 2 - 1);
@@ -81,45 +126,103 @@ class KeyIndexTest {
         return Requests.bytes((phase % 4 == 1 ? "b" : "a") + number);
     }
 
-    private void put(byte[] key, long mainRevision, boolean tombstone) {
-        IndexEntry entry =
-                tombstone
-                        ? IndexEntry.tombstone(key, mainRevision, 0, null, null)
-                        : IndexEntry.put(key, mainRevision, 0, mainRevision, 1, 0, null, null);
-        index.put(key, newest -> entry);
-        model.put(key, entry);
+    private byte[] existingKey(Random random) {
+        byte[] key = randomKey(random, random.nextInt(4));
+        if (model.isEmpty()) return key;
+        byte[] ceiling = model.ceilingKey(key);
+        return ceiling == null ? model.firstKey() : ceiling;
     }
 
-    private void removeRandomKey(Random random) {
-        byte[] ceiling = model.ceilingKey(randomKey(random, random.nextInt(4)));
-        if (ceiling == null && model.isEmpty()) return;
-        byte[] key = ceiling == null ? model.firstKey() : ceiling;
-        model.remove(key);
-        index.remove(key);
+    private void put(byte[] key, Random random) {
+        boolean creates = random.nextBoolean();
+        add(
+                IndexEntry.put(
+                        key,
+                        mainRevision,
+                        subRevision++,
+                        creates ? mainRevision : random.nextLong(mainRevision),
+                        creates ? 1 : random.nextLong() >>> random.nextInt(1, 64),
+                        random.nextInt(4) == 0 ? random.nextLong() : 0,
+                        random.nextInt() >>> random.nextInt(1, 32),
+                        null));
     }
 
-    private static void assertMatchesModel(FrozenTree frozenTree, Random random) {
-        assertSameEntries(frozenTree.model, scan(frozenTree.root, null, null, false));
+    private void delete(byte[] key) {
+        add(IndexEntry.tombstone(key, mainRevision, subRevision++, null));
+    }
+
+    private void add(IndexEntry entry) {
+        List<Version> older = model.getOrDefault(entry.key, List.of());
+        index.put(
+                entry.key,
+                newest -> {
+                    assertEquals(older.isEmpty() ? null : older.getFirst(), Version.of(newest));
+                    return entry;
+                });
+        model.put(entry.key, Stream.concat(Stream.of(Version.of(entry)), older.stream()).toList());
+    }
+
+    private void removeRandomVersions(Random random) {
+        byte[] key = existingKey(random);
+        List<Version> versions = model.getOrDefault(key, List.of());
+        if (versions.isEmpty() || (versions.size() < 20 && random.nextInt(4) > 0)) {
+            model.remove(key);
+            index.remove(key);
+            return;
+        }
+        // Keep most of a long history, so that it grows to several blocks.
+        int kept = Math.max(1, versions.size() - random.nextInt(4));
+        model.put(key, List.copyOf(versions.subList(0, kept)));
+        index.removeBefore(key, versions.get(kept - 1).main, versions.get(kept - 1).sub);
+    }
+
+    private static void assertMatchesModel(FrozenTree tree, Random random) {
+        List<IndexEntry> entries = scan(tree.root, null, null, false);
+        assertSameEntries(tree.model, entries);
+        int rank = 0;
+        for (IndexEntry newest : entries) {
+            assertSameVersions(tree.model.get(newest.key), newest);
+            if (newest.tombstone()) continue;
+            assertEquals(Version.of(newest), Version.of(KeyIndex.select(tree.root, rank++)));
+        }
         for (int i = 0; i < 200; i++) {
             byte[] from = random.nextInt(10) == 0 ? null : randomKey(random, i);
             byte[] to = random.nextInt(10) == 0 ? null : randomKey(random, i / 3);
-            NavigableMap<byte[], IndexEntry> subMap = subMap(frozenTree.model, from, to);
-            assertSameEntries(subMap, scan(frozenTree.root, from, to, false));
-            assertSameEntries(subMap.descendingMap(), scan(frozenTree.root, from, to, true));
-            long liveCount = subMap.values().stream().filter(entry -> !entry.tombstone()).count();
-            assertEquals(liveCount, KeyIndex.count(frozenTree.root, from, to));
+            NavigableMap<byte[], List<Version>> subMap = subMap(tree.model, from, to);
+            assertSameEntries(subMap, scan(tree.root, from, to, false));
+            assertSameEntries(subMap.descendingMap(), scan(tree.root, from, to, true));
+            long liveCount = subMap.values().stream().filter(v -> !v.getFirst().tombstone).count();
+            assertEquals(liveCount, KeyIndex.count(tree.root, from, to));
             if (from != null) {
-                assertSame(frozenTree.model.get(from), KeyIndex.get(frozenTree.root, from));
+                assertSameVersions(
+                        tree.model.getOrDefault(from, List.of()), KeyIndex.get(tree.root, from));
             }
         }
     }
 
-    private static NavigableMap<byte[], IndexEntry> subMap(
-            NavigableMap<byte[], IndexEntry> model, byte[] from, byte[] to) {
+    private static void assertSameVersions(List<Version> expected, IndexEntry newest) {
+        IndexEntry entry = newest;
+        for (Version version : expected) {
+            assertEquals(version, Version.of(entry));
+            Version visible = version.tombstone ? null : version;
+            assertEquals(visible, Version.of(newest.visibleAt(version.main, version.sub + 1)));
+            assertEquals(
+                    expected.stream()
+                            .filter(v -> v.isBefore(version.main, 0))
+                            .findFirst()
+                            .orElse(null),
+                    Version.of(entry.newestAt(version.main - 1)));
+            entry = entry.older();
+        }
+        assertNull(entry);
+    }
+
+    private static <V> NavigableMap<byte[], V> subMap(
+            NavigableMap<byte[], V> model, byte[] from, byte[] to) {
         if (from != null && to != null && Arrays.compareUnsigned(from, to) > 0) {
             return Collections.emptyNavigableMap();
         }
-        NavigableMap<byte[], IndexEntry> subMap = from == null ? model : model.tailMap(from, true);
+        NavigableMap<byte[], V> subMap = from == null ? model : model.tailMap(from, true);
         return to == null ? subMap : subMap.headMap(to, false);
     }
 
@@ -132,18 +235,60 @@ class KeyIndexTest {
     }
 
     private static void assertSameEntries(
-            NavigableMap<byte[], IndexEntry> expected, List<IndexEntry> actual) {
-        assertEquals(List.copyOf(expected.values()), actual);
+            NavigableMap<byte[], List<Version>> expected, List<IndexEntry> actual) {
+        assertEquals(
+                expected.values().stream().map(List::getFirst).toList(),
+                actual.stream().map(Version::of).toList());
     }
 
     @Test
     void scanStopsWhenVisitorReturnsFalse() {
-        for (int i = 0; i < 1000; i++) put(Requests.bytes("%04d".formatted(i)), i, false);
+        for (int i = 0; i < 1000; i++) put(Requests.bytes("%04d".formatted(i)), new Random(i));
         KeyIndex.Node root = index.freeze();
         int[] visitCount = {0};
         KeyIndex.ascend(root, null, null, entry -> ++visitCount[0] < 130);
         assertEquals(130, visitCount[0]);
         KeyIndex.descend(root, Requests.bytes("0500"), null, entry -> ++visitCount[0] < 260);
         assertEquals(260, visitCount[0]);
+    }
+
+    @Test
+    void everyVersionOfHotKeyIsFoundBeforeAndAfterCompaction() {
+        byte[] key = Requests.bytes("hot");
+        int last = 200_000;
+        for (int revision = 1; revision <= last; revision++) {
+            IndexEntry entry = IndexEntry.put(key, revision, 0, 1, revision, 0, 20, null);
+            index.put(key, newest -> entry);
+        }
+        for (int oldest : new int[] {1, 12_345, last - 30, last}) {
+            index.removeBefore(key, oldest, 0);
+            IndexEntry newest = KeyIndex.get(index.freeze(), key);
+            assertNull(newest.newestAt(oldest - 1));
+            for (int revision = oldest; revision <= last; revision++) {
+                assertEquals(revision, newest.visibleAt(revision).version());
+            }
+        }
+    }
+
+    @Test
+    void tombstoneHasLengthOfItsRecord() {
+        for (int length : new int[] {1, 127, 128, 20_000}) {
+            byte[] key = new byte[length];
+            delete(key);
+            assertEquals(
+                    KeyValueCodec.encodeTombstone(key).length,
+                    KeyIndex.get(index.root(), key).recordBytes());
+        }
+    }
+
+    @Test
+    void discardedIndexFailsReadsInsteadOfAppearingEmpty() {
+        byte[] key = Requests.bytes("a");
+        put(key, new Random(1));
+        index.discard();
+        KeyIndex.Node root = index.freeze();
+        assertThrows(StorageException.CorruptionException.class, () -> KeyIndex.get(root, key));
+        assertThrows(
+                StorageException.CorruptionException.class, () -> scan(root, null, null, false));
     }
 }

@@ -1,0 +1,421 @@
+package io.quorate.engine.state.index;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.engine.state.index.KeyIndex.Node;
+import io.quorate.engine.state.index.KeyIndex.Visitor;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * A leaf of the key index. Its keys and their recent versions are packed into one byte array, the
+ * <em>page</em>. Keys are prefix-compressed as in a LevelDB block, so each has a slot of this form:
+ *
+ * <pre>
+ * byte     the number of bytes that the key shares with the previous key
+ * byte     the length of the suffix
+ * byte     the length of the versions
+ * bytes    the suffix: the rest of the key
+ * bytes    the newest versions, as a {@linkplain VersionCodec block}
+ * </pre>
+ *
+ * <p>Only the first {@value #LONG_KEY_BYTES} bytes of a long key are in the page. The whole key,
+ * and any older versions, are in the {@link Overflow}.
+ *
+ * <p>A change creates a new leaf with a new page. If it is a deletion, the old leaf switches to the
+ * new page too, and ignores the tombstone because of its {@link #revision}. Otherwise a command
+ * that deletes all keys would need the memory for two indexes until it is published. Apart from
+ * that, leaves are immutable.
+ */
+final class Leaf extends Node {
+    private static final int HEADER_BYTES = 3;
+    private static final int LONG_KEY_BYTES = 255;
+
+    /** Older versions move to the {@link History} when a put exceeds this. */
+    private static final int MAX_VERSION_BYTES = 64;
+
+    /** A leaf with a larger page is split, because each change copies the page. */
+    private static final int MAX_PAGE_BYTES = 2048;
+
+    /** This object and its page reference. */
+    private static final int OVERHEAD_BYTES = 64;
+
+    private static final byte[] EMPTY = {};
+
+    private final AtomicReference<byte[]> page;
+    private final Overflow overflow;
+
+    /** Tombstones in the page that are newer than this main revision belong to a later leaf. */
+    private final long revision;
+
+    private final RecordCache cache;
+
+    /** Creates an empty leaf. */
+    Leaf(RecordCache cache) {
+        this(new AtomicReference<>(EMPTY), Overflow.NONE, 0, 0, 0, cache);
+    }
+
+    private Leaf(
+            AtomicReference<byte[]> page,
+            Overflow overflow,
+            int size,
+            int liveKeys,
+            long revision,
+            RecordCache cache) {
+        this.page = page;
+        this.overflow = overflow;
+        this.size = size;
+        this.liveKeys = liveKeys;
+        this.revision = revision;
+        this.cache = cache;
+        this.heapBytes = OVERHEAD_BYTES + HeapSize.ofArray(page().length) + overflow.heapBytes();
+    }
+
+    private Leaf copy(byte[] data, Overflow overflow, int size, int liveKeys, long newRevision) {
+        long maxRevision = Math.max(revision, newRevision);
+        return new Leaf(new AtomicReference<>(data), overflow, size, liveKeys, maxRevision, cache);
+    }
+
+    private byte[] page() {
+        return requireNonNull(page.get());
+    }
+
+    /**
+     * The result of a search: the slot of a key, or of its successor if it was not found.
+     *
+     * @param data the page that {@code offset} refers to
+     * @param sharedWithPrevious the length of the key's common prefix with the previous slot's key
+     * @param sharedWithSlot the length of the key's common prefix with this slot's key
+     */
+    record Slot(
+            byte[] data,
+            int index,
+            int offset,
+            boolean found,
+            int sharedWithPrevious,
+            int sharedWithSlot) {}
+
+    /** Searches for a key without decompressing the keys that precede it. */
+    Slot find(byte[] key) {
+        return find(page(), key);
+    }
+
+    private Slot find(byte[] data, byte[] key) {
+        int keyLength = Math.min(key.length, LONG_KEY_BYTES);
+        int matched = 0;
+        for (int index = 0, offset = 0; index < size; index++, offset = next(data, offset)) {
+            int shared = shared(data, offset);
+            // This key still has the byte that made the previous key less than the search key.
+            if (shared > matched) continue;
+            if (shared < matched) return new Slot(data, index, offset, false, matched, shared);
+            int position = offset + HEADER_BYTES;
+            int end = versions(data, offset);
+            int common = matched;
+            while (position < end && common < keyLength && data[position] == key[common]) {
+                position++;
+                common++;
+            }
+            int comparison;
+            if (common == LONG_KEY_BYTES) {
+                comparison = Arrays.compareUnsigned(requireNonNull(overflow.longKey(index)), key);
+            } else if (position < end && common < keyLength) {
+                comparison = Byte.compareUnsigned(data[position], key[common]);
+            } else comparison = (end - position) - (keyLength - common);
+            if (comparison >= 0) {
+                return new Slot(data, index, offset, comparison == 0, matched, common);
+            }
+            matched = common;
+        }
+        return new Slot(data, size, data.length, false, matched, 0);
+    }
+
+    /** Returns the newest version of the key that a search was for, or null if it is absent. */
+    @Nullable IndexEntry get(Slot slot, byte[] key) {
+        if (!slot.found) return null;
+        byte[] longKey = overflow.longKey(slot.index);
+        return entry(slot.data, slot.index, slot.offset, longKey == null ? key : longKey);
+    }
+
+    boolean ascend(byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
+        byte[] data = page();
+        byte[] key = from == null ? EMPTY : from;
+        Slot first = find(data, key);
+        int end = to == null ? size : find(data, to).index;
+        for (int i = first.index, offset = first.offset;
+                i < end;
+                i++, offset = next(data, offset)) {
+            key = key(data, i, offset, key);
+            if (!visitor.visit(entry(data, i, offset, key))) return false;
+        }
+        return true;
+    }
+
+    boolean descend(byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
+        List<IndexEntry> entries = new ArrayList<>(size);
+        ascend(from, to, entries::add);
+        for (IndexEntry entry : entries.reversed()) if (!visitor.visit(entry)) return false;
+        return true;
+    }
+
+    /** Returns the live key with the given zero-based rank, which must exist. */
+    IndexEntry select(int rank) {
+        byte[] data = page();
+        byte[] key = EMPTY;
+        for (int i = 0, offset = 0; ; i++, offset = next(data, offset)) {
+            key = key(data, i, offset, key);
+            if (!newest(data, offset).tombstone && rank-- == 0) return entry(data, i, offset, key);
+        }
+    }
+
+    /** Returns the number of live keys in the slots before {@code index}. */
+    int liveKeysBefore(int index) {
+        if (liveKeys == size) return index;
+        byte[] data = page();
+        int count = 0;
+        for (int i = 0, offset = 0; i < index; i++, offset = next(data, offset)) {
+            if (!newest(data, offset).tombstone) count++;
+        }
+        return count;
+    }
+
+    private VersionCodec newest(byte[] data, int offset) {
+        VersionCodec newest = new VersionCodec(data, versions(data, offset));
+        return newest.mainRevision > revision ? new VersionCodec(data, newest.end) : newest;
+    }
+
+    private IndexEntry entry(byte[] data, int index, int offset, byte[] key) {
+        VersionCodec newest = newest(data, offset);
+        int end = next(data, offset);
+        // Copy the older versions, so that the entry does not keep the page on the heap.
+        byte[] older = newest.end == end ? EMPTY : Arrays.copyOfRange(data, newest.end, end);
+        return new IndexEntry(
+                key, newest, IndexEntry.Older.of(older, 0, overflow.history(index), 0), cache);
+    }
+
+    /** Decompresses the key of a slot, given any key that starts with its shared prefix. */
+    private byte[] key(byte[] data, int index, int offset, byte[] previousKey) {
+        byte[] longKey = overflow.longKey(index);
+        if (longKey != null) return longKey;
+        int shared = shared(data, offset);
+        byte[] key = Arrays.copyOf(previousKey, shared + suffixLength(data, offset));
+        System.arraycopy(data, offset + HEADER_BYTES, key, shared, key.length - shared);
+        return key;
+    }
+
+    private byte[] key(int index) {
+        byte[] data = page();
+        byte[] key = EMPTY;
+        for (int i = 0, offset = 0; i <= index; i++, offset = next(data, offset)) {
+            key = key(data, i, offset, key);
+        }
+        return key;
+    }
+
+    /** Returns a copy with a new key, at a slot where it was not found. */
+    Leaf insert(Slot slot, IndexEntry entry) {
+        byte[] old = slot.data;
+        byte[] version = VersionCodec.encode(entry);
+        int shared = slot.sharedWithPrevious;
+        int suffixLength = Math.min(entry.key.length, LONG_KEY_BYTES) - shared;
+        int slotBytes = HEADER_BYTES + suffixLength + version.length;
+        int offset = slot.offset;
+        // The successor may share more with the new key than with its old predecessor.
+        boolean hasSuccessor = slot.index < size;
+        int dropped = hasSuccessor ? slot.sharedWithSlot - shared(old, offset) : 0;
+        byte[] data = splice(old, offset, offset + dropped, slotBytes);
+        setHeader(data, offset, shared, suffixLength, version.length);
+        System.arraycopy(entry.key, shared, data, offset + HEADER_BYTES, suffixLength);
+        System.arraycopy(version, 0, data, versions(data, offset), version.length);
+        if (hasSuccessor) {
+            setHeader(
+                    data,
+                    offset + slotBytes,
+                    slot.sharedWithSlot,
+                    suffixLength(old, offset) - dropped,
+                    versionsLength(old, offset));
+        }
+        byte[] longKey = entry.key.length >= LONG_KEY_BYTES ? entry.key : null;
+        return copy(
+                data,
+                overflow.insert(slot.index, longKey),
+                size + 1,
+                liveKeys + entry.liveCount(),
+                entry.mainRevision);
+    }
+
+    /**
+     * Returns a copy with a new version of the key at a slot.
+     *
+     * @param frozenRevision the newest main revision in any leaf that readers may use
+     */
+    Leaf update(Slot slot, IndexEntry newest, IndexEntry entry, long frozenRevision) {
+        byte[] version = VersionCodec.encode(entry);
+        int start = versions(slot.data, slot.offset);
+        int keptBytes = versionsLength(slot.data, slot.offset);
+        int end = start + keptBytes;
+        boolean deletion = entry.tombstone() && !newest.tombstone();
+        Overflow newOverflow = overflow;
+        // A deletion always stays in the page, so that it needs no memory but its tombstone.
+        if (!deletion && version.length + keptBytes > MAX_VERSION_BYTES) {
+            byte[] older = Arrays.copyOfRange(slot.data, start, end);
+            newOverflow =
+                    overflow.withHistory(slot.index, overflow.history(slot.index).withNewer(older));
+            keptBytes = 0;
+        }
+        byte[] data = splice(slot.data, start, end - keptBytes, version.length);
+        System.arraycopy(version, 0, data, start, version.length);
+        setVersionsLength(data, slot.offset, version.length + keptBytes);
+        int newLiveKeys = liveKeys + entry.liveCount() - newest.liveCount();
+        if (deletion && entry.mainRevision > frozenRevision) {
+            page.set(data);
+            long newRevision = Math.max(revision, entry.mainRevision);
+            return new Leaf(page, overflow, size, newLiveKeys, newRevision, cache);
+        }
+        return copy(data, newOverflow, size, newLiveKeys, entry.mainRevision);
+    }
+
+    /**
+     * Returns a copy without those versions of a key that precede the given main and sub revision,
+     * and without the key if no version is left.
+     */
+    Leaf removeBefore(Slot slot, byte[] key, long mainRevision, int subRevision) {
+        int start = versions(slot.data, slot.offset);
+        int end = next(slot.data, slot.offset);
+        int newEnd = VersionCodec.firstBefore(slot.data, start, end, mainRevision, subRevision);
+        if (newEnd == start) return remove(slot, key);
+        byte[] data = splice(slot.data, newEnd, end, 0);
+        setVersionsLength(data, slot.offset, newEnd - start);
+        History history = overflow.history(slot.index).withoutBefore(mainRevision, subRevision);
+        return copy(data, overflow.withHistory(slot.index, history), size, liveKeys, revision);
+    }
+
+    private Leaf remove(Slot slot, byte[] key) {
+        byte[] data = splice(slot.data, slot.offset, next(slot.data, slot.offset), 0);
+        if (slot.index < size - 1 && shared(data, slot.offset) > slot.sharedWithPrevious) {
+            data = withShared(data, slot.offset, slot.sharedWithPrevious, key);
+        }
+        int newLiveKeys = newest(slot.data, slot.offset).tombstone ? liveKeys : liveKeys - 1;
+        return copy(data, overflow.remove(slot.index), size - 1, newLiveKeys, revision);
+    }
+
+    @Override
+    boolean isOverfull() {
+        return super.isOverfull() || page().length > MAX_PAGE_BYTES;
+    }
+
+    @Override
+    boolean isUnderfull() {
+        return super.isUnderfull() && page().length < MAX_PAGE_BYTES / 4;
+    }
+
+    @Override
+    boolean canMergeWith(Node right) {
+        return super.canMergeWith(right)
+                && page().length + ((Leaf) right).page().length <= MAX_PAGE_BYTES * 3 / 4;
+    }
+
+    @Override
+    Split split() {
+        byte[] data = page();
+        int middle = size / 2;
+        int offset = 0;
+        for (int i = 0; i < middle; i++) offset = next(data, offset);
+        byte[] lastLeftKey = key(middle - 1);
+        byte[] firstRightKey = key(data, middle, offset, lastLeftKey);
+        byte[] left = Arrays.copyOf(data, offset);
+        byte[] right = withShared(splice(data, 0, offset, 0), 0, 0, firstRightKey);
+        int leftLiveKeys = liveKeysBefore(middle);
+        return new Split(
+                copy(left, overflow.slice(0, middle), middle, leftLiveKeys, revision),
+                // The shortest separator will do (Bayer and Unterauer, "Prefix B-trees").
+                Arrays.copyOf(firstRightKey, Arrays.mismatch(lastLeftKey, firstRightKey) + 1),
+                copy(
+                        right,
+                        overflow.slice(middle, size),
+                        size - middle,
+                        liveKeys - leftLiveKeys,
+                        revision));
+    }
+
+    @Override
+    Leaf merge(byte[] separator, Node sibling) {
+        Leaf right = (Leaf) sibling;
+        byte[] firstRightKey = right.key(0);
+        int shared = Math.min(Arrays.mismatch(key(size - 1), firstRightKey), LONG_KEY_BYTES);
+        byte[] head = page();
+        byte[] tail = withShared(right.page(), 0, shared, firstRightKey);
+        byte[] data = Arrays.copyOf(head, head.length + tail.length);
+        System.arraycopy(tail, 0, data, head.length, tail.length);
+        return copy(
+                data,
+                overflow.append(size, right.overflow),
+                size + right.size,
+                liveKeys + right.liveKeys,
+                right.revision);
+    }
+
+    /**
+     * Returns a copy of a page in which a slot shares a different number of bytes.
+     *
+     * @param key any key that starts with the slot's old shared prefix
+     */
+    private static byte[] withShared(byte[] old, int offset, int shared, byte[] key) {
+        int added = shared(old, offset) - shared;
+        int suffix = offset + HEADER_BYTES;
+        byte[] data = splice(old, suffix, suffix + Math.max(-added, 0), Math.max(added, 0));
+        if (added > 0) System.arraycopy(key, shared, data, suffix, added);
+        setHeader(
+                data,
+                offset,
+                shared,
+                suffixLength(old, offset) + added,
+                versionsLength(old, offset));
+        return data;
+    }
+
+    /** Returns a copy of a page with [from, to) replaced by {@code length} zeros. */
+    private static byte[] splice(byte[] old, int from, int to, int length) {
+        byte[] data = new byte[old.length - (to - from) + length];
+        System.arraycopy(old, 0, data, 0, from);
+        System.arraycopy(old, to, data, from + length, old.length - to);
+        return data;
+    }
+
+    private static void setHeader(
+            byte[] data, int offset, int shared, int suffixLength, int versionsLength) {
+        data[offset] = (byte) shared;
+        data[offset + 1] = (byte) suffixLength;
+        setVersionsLength(data, offset, versionsLength);
+    }
+
+    private static void setVersionsLength(byte[] data, int offset, int length) {
+        data[offset + 2] = (byte) length;
+    }
+
+    private static int shared(byte[] data, int offset) {
+        return data[offset] & 0xff;
+    }
+
+    private static int suffixLength(byte[] data, int offset) {
+        return data[offset + 1] & 0xff;
+    }
+
+    private static int versionsLength(byte[] data, int offset) {
+        return data[offset + 2] & 0xff;
+    }
+
+    /** Returns the offset of a slot's versions. */
+    private static int versions(byte[] data, int offset) {
+        return offset + HEADER_BYTES + suffixLength(data, offset);
+    }
+
+    /** Returns the offset of the next slot. */
+    private static int next(byte[] data, int offset) {
+        return versions(data, offset) + versionsLength(data, offset);
+    }
+}

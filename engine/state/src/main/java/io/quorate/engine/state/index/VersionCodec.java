@@ -1,0 +1,129 @@
+package io.quorate.engine.state.index;
+
+import java.util.Arrays;
+
+/**
+ * Encodes and decodes one version of a key. Fields with their usual value take no space:
+ *
+ * <pre>
+ * byte     four flags, and the low four bits of the main revision
+ * varint   the remaining bits of the main revision
+ * varint   the sub revision, unless it is 0
+ * varint   the record length, unless this is a tombstone
+ * varint   main revision minus create revision, unless this put created the key
+ * varint   the version, unless this put created the key
+ * varint   the lease ID, unless it is 0
+ * </pre>
+ *
+ * <p>A <em>block</em> is a sequence of encoded versions, from newest to oldest. An instance holds
+ * the fields of one decoded version, and is not thread-safe.
+ */
+final class VersionCodec {
+    private static final int TOMBSTONE = 0x80;
+    private static final int HAS_SUB_REVISION = 0x40;
+    private static final int UPDATE = 0x20;
+    private static final int HAS_LEASE = 0x10;
+    private static final int LOW_BITS = 4;
+    private static final int LOW_MASK = (1 << LOW_BITS) - 1;
+    private static final int MAX_BYTES = 50;
+
+    private final byte[] bytes;
+
+    /** The offset that follows the version. */
+    int end;
+
+    final boolean tombstone;
+    final long mainRevision;
+    final int subRevision;
+    final int recordBytes;
+    final long createRevision;
+    final long version;
+    final long lease;
+
+    /** Decodes the version at an offset. */
+    VersionCodec(byte[] bytes, int offset) {
+        this.bytes = bytes;
+        int flags = bytes[offset];
+        end = offset + 1;
+        tombstone = (flags & TOMBSTONE) != 0;
+        mainRevision = readVarint() << LOW_BITS | (flags & LOW_MASK);
+        subRevision = (flags & HAS_SUB_REVISION) != 0 ? (int) readVarint() : 0;
+        recordBytes = tombstone ? 0 : (int) readVarint();
+        if ((flags & UPDATE) != 0) {
+            createRevision = mainRevision - readVarint();
+            version = readVarint();
+        } else {
+            createRevision = tombstone ? 0 : mainRevision;
+            version = tombstone ? 0 : 1;
+        }
+        lease = (flags & HAS_LEASE) != 0 ? readVarint() : 0;
+    }
+
+    static byte[] encode(IndexEntry entry) {
+        byte[] bytes = new byte[MAX_BYTES];
+        int flags = (int) entry.mainRevision & LOW_MASK;
+        int end = writeVarint(bytes, 1, entry.mainRevision >>> LOW_BITS);
+        if (entry.subRevision() != 0) {
+            flags |= HAS_SUB_REVISION;
+            end = writeVarint(bytes, end, Integer.toUnsignedLong(entry.subRevision()));
+        }
+        if (entry.tombstone()) flags |= TOMBSTONE;
+        else {
+            end = writeVarint(bytes, end, entry.recordBytes());
+            if (entry.createRevision() != entry.mainRevision || entry.version() != 1) {
+                flags |= UPDATE;
+                end = writeVarint(bytes, end, entry.mainRevision - entry.createRevision());
+                end = writeVarint(bytes, end, entry.version());
+            }
+            if (entry.lease() != 0) {
+                flags |= HAS_LEASE;
+                end = writeVarint(bytes, end, entry.lease());
+            }
+        }
+        bytes[0] = (byte) flags;
+        return Arrays.copyOf(bytes, end);
+    }
+
+    /** Returns the most that a tombstone takes if its revisions do not exceed the given ones. */
+    static int tombstoneBytes(long mainRevision, int subRevision) {
+        return 1 + varintBytes(mainRevision >>> LOW_BITS) + varintBytes(subRevision);
+    }
+
+    /**
+     * Returns the offset of the first version in the block [from, to) that precedes the given main
+     * and sub revision, or {@code to} if there is none.
+     */
+    static int firstBefore(byte[] bytes, int from, int to, long mainRevision, int subRevision) {
+        int offset = from;
+        while (offset < to) {
+            VersionCodec version = new VersionCodec(bytes, offset);
+            if (version.isBefore(mainRevision, subRevision)) break;
+            offset = version.end;
+        }
+        return offset;
+    }
+
+    boolean isBefore(long otherMainRevision, int otherSubRevision) {
+        return mainRevision < otherMainRevision
+                || (mainRevision == otherMainRevision && subRevision < otherSubRevision);
+    }
+
+    static int varintBytes(long value) {
+        return (Long.SIZE - Long.numberOfLeadingZeros(value | 1) + 6) / 7;
+    }
+
+    private long readVarint() {
+        long value = 0;
+        for (int shift = 0; ; shift += 7) {
+            byte next = bytes[end++];
+            value |= (next & 0x7fL) << shift;
+            if (next >= 0) return value;
+        }
+    }
+
+    private static int writeVarint(byte[] bytes, int offset, long value) {
+        for (; value >>> 7 != 0; value >>>= 7) bytes[offset++] = (byte) (value | 0x80);
+        bytes[offset] = (byte) value;
+        return offset + 1;
+    }
+}
