@@ -60,6 +60,14 @@ public interface TransportEnv {
         return 64 << 20;
     }
 
+    /**
+     * Returns how many inbound connections the transport should serve at most, unless its settings
+     * say otherwise. The server derives this from its memory budget.
+     */
+    default int maxInboundConnections() {
+        return 1024;
+    }
+
     /** Returns the settings of this plugin. */
     Settings settings();
 

@@ -25,7 +25,7 @@ public final class PeerListeners implements AutoCloseable {
     private final List<Thread> acceptThreads = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
-    /** Takes ownership of accepted connections. Must not block. */
+    /** Takes ownership of accepted connections. May block only briefly. */
     public interface Acceptor {
         /**
          * Takes ownership of a socket.

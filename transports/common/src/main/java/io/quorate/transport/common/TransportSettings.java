@@ -1,6 +1,7 @@
 package io.quorate.transport.common;
 
 import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.transport.TransportEnv;
 
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -32,10 +33,10 @@ public record TransportSettings(
     /**
      * Reads the settings.
      *
-     * @param defaultQueueBytes see {@link io.quorate.spi.transport.TransportEnv#sendQueueBytes}
+     * @param env supplies the defaults that depend on the memory budget
      * @throws IllegalArgumentException if a key is unknown or a value is out of range
      */
-    public static TransportSettings of(Settings settings, long defaultQueueBytes) {
+    public static TransportSettings of(Settings settings, TransportEnv env) {
         Duration minDuration = Duration.ofMillis(1);
         Duration maxDuration = Duration.ofMinutes(10);
         TransportSettings transportSettings =
@@ -50,9 +51,12 @@ public record TransportSettings(
                                 "backoff-min", Duration.ofMillis(50), minDuration, maxDuration),
                         settings.getDuration(
                                 "backoff-max", Duration.ofSeconds(1), minDuration, maxDuration),
-                        settings.getByteSize("queue-bytes", defaultQueueBytes, 1 << 10, 1L << 40),
+                        settings.getByteSize(
+                                "queue-bytes", env.sendQueueBytes(), 1 << 10, 1L << 40),
                         (int) settings.getLong("queue-messages", 4096, 1, 1 << 24),
-                        (int) settings.getLong("incoming-max", 1024, 1, 1 << 20));
+                        (int)
+                                settings.getLong(
+                                        "incoming-max", env.maxInboundConnections(), 1, 1 << 20));
         settings.rejectUnknown();
         return transportSettings;
     }

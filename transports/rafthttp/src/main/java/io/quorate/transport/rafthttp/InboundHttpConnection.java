@@ -16,6 +16,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
+import io.quorate.transport.common.InboundSockets.Role;
 import io.quorate.transport.common.PeerRejectedException;
 import io.quorate.transport.common.PeerTls;
 import io.quorate.transport.common.SocketDeadlines;
@@ -27,6 +28,7 @@ import java.net.ProtocolException;
 import java.net.Socket;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -46,6 +48,7 @@ final class InboundHttpConnection implements Runnable {
     private final Socket rawSocket;
     private final boolean secure;
     private final LongFunction<Optional<RemotePeer>> peerLookup;
+    private final Consumer<Role> onRole;
 
     // Both are confined to the serving thread.
     @SuppressWarnings("NullAway.Init")
@@ -58,16 +61,13 @@ final class InboundHttpConnection implements Runnable {
             TransportContext context,
             Socket rawSocket,
             boolean secure,
-            LongFunction<Optional<RemotePeer>> peerLookup) {
+            LongFunction<Optional<RemotePeer>> peerLookup,
+            Consumer<Role> onRole) {
+        this.onRole = onRole;
         this.context = context;
         this.rawSocket = rawSocket;
         this.secure = secure;
         this.peerLookup = peerLookup;
-    }
-
-    /** Closes the connection. Thread-safe. */
-    void close() {
-        PeerConnection.closeQuietly(rawSocket);
     }
 
     @Override
@@ -111,6 +111,7 @@ final class InboundHttpConnection implements Runnable {
                             ? Optional.of(HttpMessageHead.read(connection.in()))
                             : Optional.empty();
         }
+        onRole.accept(Role.HTTP_CLIENT);
         if (raftRequest.isEmpty()) return delegateToFallback();
         HttpMessageHead request = raftRequest.get();
         try {
@@ -198,7 +199,10 @@ final class InboundHttpConnection implements Runnable {
         PeerHeaders.requireAddressedToThisMember(context, request);
         Peer sender = PeerHeaders.parseSender(request);
         Optional<RejectionReason> rejection = context.handler().admit(sender);
-        if (rejection.isEmpty()) return sender.memberId();
+        if (rejection.isEmpty()) {
+            onRole.accept(Role.PEER);
+            return sender.memberId();
+        }
         throw new PeerRejectedException(
                 rejection.get(),
                 "member %x rejected member %x: %s"

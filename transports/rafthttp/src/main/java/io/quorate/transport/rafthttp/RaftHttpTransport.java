@@ -7,6 +7,7 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.GuardedHandler;
+import io.quorate.transport.common.InboundSockets;
 import io.quorate.transport.common.PeerListeners;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -39,11 +39,12 @@ final class RaftHttpTransport implements Transport {
     private final TransportContext context;
     private final PeerListeners listeners;
     private final Map<Long, RemotePeer> remotePeers = new ConcurrentHashMap<>();
-    private final Set<InboundHttpConnection> inboundConnections = ConcurrentHashMap.newKeySet();
+    private final InboundSockets inboundSockets;
     private volatile boolean closed;
 
     RaftHttpTransport(TransportEnv env, TransportHandler handler) {
-        TransportSettings settings = TransportSettings.of(env.settings(), env.sendQueueBytes());
+        TransportSettings settings = TransportSettings.of(env.settings(), env);
+        this.inboundSockets = new InboundSockets(settings.maxIncoming());
         this.listeners = new PeerListeners(env, settings);
         this.context =
                 new TransportContext(
@@ -52,24 +53,12 @@ final class RaftHttpTransport implements Transport {
     }
 
     private void serve(Socket socket, boolean secure) {
-        var connection = new InboundHttpConnection(context, socket, secure, this::findRemotePeer);
-        if (inboundConnections.size() >= context.settings().maxIncoming()) {
-            connection.close();
-            return;
-        }
-        inboundConnections.add(connection);
-        // Use a platform thread, because the connection may become a stream, and its writer wakes
-        // up faster on a platform thread than on a virtual one.
-        Thread.ofPlatform()
-                .daemon()
-                .name("peer-from-" + socket.getRemoteSocketAddress())
-                .start(() -> {
-                    try {
-                        connection.run();
-                    } finally {
-                        inboundConnections.remove(connection);
-                    }
-                });
+        inboundSockets.serve(
+                socket,
+                onRole ->
+                        new InboundHttpConnection(
+                                        context, socket, secure, this::findRemotePeer, onRole)
+                                .run());
     }
 
     private Optional<RemotePeer> findRemotePeer(long memberId) {
@@ -127,7 +116,7 @@ final class RaftHttpTransport implements Transport {
         closed = true;
         listeners.close();
         remotePeers.keySet().forEach(this::removePeer);
-        inboundConnections.forEach(InboundHttpConnection::close);
+        inboundSockets.close();
         context.deadlines().close();
         context.handler().close();
     }

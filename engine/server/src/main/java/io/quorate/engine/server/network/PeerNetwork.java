@@ -45,6 +45,7 @@ public final class PeerNetwork implements TransportFactory {
     private final List<MemberUrl> unixUrls;
     private final boolean reusePort;
     private final long sendQueueBytes;
+    private final int maxInboundConnections;
     private final ServerTls serverTls;
     private final MetricRegistry metrics;
     private final HttpFallback httpFallback;
@@ -82,6 +83,8 @@ public final class PeerNetwork implements TransportFactory {
                 Math.max(
                         memory.raft().capacityBytes() / 2,
                         Math.max(4L << 20, 3L * config.limits().maxRequestBytes()));
+        // Each connection has a platform thread, whose stack is outside the heap.
+        this.maxInboundConnections = Math.clamp(memory.heapBytes() / (3 << 20), 80, 1024);
         this.serverTls = serverTls;
         this.metrics = metrics;
         this.httpFallback = httpFallback;
@@ -159,6 +162,11 @@ public final class PeerNetwork implements TransportFactory {
         @Override
         public long sendQueueBytes() {
             return sendQueueBytes;
+        }
+
+        @Override
+        public int maxInboundConnections() {
+            return maxInboundConnections;
         }
 
         @Override

@@ -8,6 +8,7 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.GuardedHandler;
+import io.quorate.transport.common.InboundSockets;
 import io.quorate.transport.common.PeerListeners;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
@@ -36,6 +37,7 @@ public final class FramedTransport implements Transport {
     private final SocketDeadlines deadlines = new SocketDeadlines();
     private final PeerDialer dialer;
     private final PeerListeners listeners;
+    private final InboundSockets inboundSockets;
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<OutboundSnapshot> snapshots = ConcurrentHashMap.newKeySet();
     private final Set<InboundConnection> inboundConnections = ConcurrentHashMap.newKeySet();
@@ -54,6 +56,7 @@ public final class FramedTransport implements Transport {
         this.guardedHandler = new GuardedHandler(handler);
         this.handler = guardedHandler;
         this.listeners = listeners;
+        this.inboundSockets = new InboundSockets(settings.maxIncoming());
         this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
     }
 
@@ -77,7 +80,7 @@ public final class FramedTransport implements Transport {
             Settings pluginSettings,
             TransportHandler handler,
             PipeFactory pipeFactory) {
-        TransportSettings settings = TransportSettings.of(pluginSettings, env.sendQueueBytes());
+        TransportSettings settings = TransportSettings.of(pluginSettings, env);
         PeerListeners listeners = new PeerListeners(env, settings);
         FramedTransport transport =
                 new FramedTransport(env, settings, handler, pipeFactory, listeners);
@@ -96,20 +99,12 @@ public final class FramedTransport implements Transport {
         InboundConnection connection =
                 new InboundConnection(
                         socket, secure, env, settings, handler, deadlines, pipeFactory);
-        if (inboundConnections.size() >= settings.maxIncoming()) {
-            connection.close();
-            return;
-        }
-        inboundConnections.add(connection);
-        // Checked after the add, so that a concurrent close() cannot miss the connection.
-        if (closed) connection.close();
-        // A platform thread, for the reasons given in PeerLink.
-        Thread.ofPlatform()
-                .daemon()
-                .name("peer-from-" + socket.getRemoteSocketAddress())
-                .start(() -> {
+        inboundSockets.serve(
+                socket,
+                onRole -> {
+                    inboundConnections.add(connection);
                     try {
-                        connection.run();
+                        connection.run(onRole);
                     } finally {
                         inboundConnections.remove(connection);
                     }
@@ -192,7 +187,7 @@ public final class FramedTransport implements Transport {
         listeners.close();
         links.keySet().forEach(this::removePeer);
         snapshots.forEach(OutboundSnapshot::cancel);
-        inboundConnections.forEach(InboundConnection::close);
+        inboundSockets.close();
         deadlines.close();
         guardedHandler.close();
         pipeFactory.close();

@@ -7,6 +7,7 @@ import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
+import io.quorate.transport.common.InboundSockets.Role;
 import io.quorate.transport.common.PeerRejectedException;
 import io.quorate.transport.common.PeerTls;
 import io.quorate.transport.common.SocketDeadlines;
@@ -23,10 +24,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Serves one inbound connection, from protocol detection until it closes. */
-final class InboundConnection implements Runnable, AutoCloseable {
+final class InboundConnection implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
 
     /** The first byte of a TLS handshake. */
@@ -75,8 +77,7 @@ final class InboundConnection implements Runnable, AutoCloseable {
         }
     }
 
-    @Override
-    public void run() {
+    void run(Consumer<Role> onRole) {
         try (rawSocket) {
             Duration timeout = settings.connectTimeout().multipliedBy(2);
             Optional<Handshake> handshake = Optional.empty();
@@ -102,8 +103,10 @@ final class InboundConnection implements Runnable, AutoCloseable {
                 }
             }
             if (handshake.isPresent()) {
+                onRole.accept(Role.PEER);
                 serve(requireNonNull(connection), handshake.get());
             } else if (connection == null) {
+                onRole.accept(Role.HTTP_CLIENT);
                 serveOtherProtocol(prefix, socket);
             }
         } catch (IOException e) {
