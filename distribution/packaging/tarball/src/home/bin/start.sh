@@ -10,7 +10,7 @@
 # then source this file and call start with the arguments that follow the JVM options. Environment variables:
 #
 # JAVA_HOME          the preferred JDK; ignored by the image and the packages, whose runtime is pinned
-# QUORATE_JAVA_OPTS  additional JVM options, such as -Xmx4g
+# QUORATE_JAVA_OPTS  additional JVM options, which override those of the scripts
 # QUORATE_AOT        "record" records the AOT cache if it is missing or stale, and exits; "off" ignores the cache
 #
 # A normal start never records: the training run opens ports that the configuration does not name.

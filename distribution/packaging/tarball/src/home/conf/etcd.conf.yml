@@ -23,6 +23,9 @@ initial-cluster-state: new
 # Number of applied entries between checkpoints of the state store.
 snapshot-count: 10000
 
+# Maximum resident memory of the process. The default is the container's limit.
+# memory-limit: 512MiB
+
 # Raft timing, in milliseconds.
 heartbeat-interval: 100
 election-timeout: 1000

@@ -62,6 +62,7 @@ import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.state.HeapGuard;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.command.Command;
@@ -387,6 +388,8 @@ final class NodeComponents {
         if (stateMemory.update(applyBacklog() <= 0, compaction)) {
             var _ = proposer.raiseMemoryAlarm();
         }
+        // The alarm cannot stop entries that members with more memory have already committed.
+        if (state.memoryBytes() > 2 * config.memory().stateBytes()) HeapGuard.check();
     }
 
     private void retryCommit() {

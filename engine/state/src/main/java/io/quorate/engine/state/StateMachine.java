@@ -156,9 +156,11 @@ public final class StateMachine implements AutoCloseable {
      * @param dispatcher runs the short tasks that deliver watch events; must run them promptly and
      *     never reject one
      * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
+     * @throws io.quorate.spi.storage.StorageException.FatalException if the state does not fit in
+     *     the heap
      */
     public static StateMachine open(StateStore store, StateOptions options, Executor dispatcher) {
-        try (ReadView view = store.view()) {
+        try (ReadView view = HeapGuard.guard(store.view())) {
             EventHistory history = new EventHistory(0, options.historyBytes());
             StateComponents components =
                     StateComponents.load(view, store, options, history, new LeaseStore());
@@ -808,7 +810,7 @@ public final class StateMachine implements AutoCloseable {
         components.writer().index().discard();
         publish(snapshot.applied());
         components.compactor().close();
-        try (ReadView view = store.view()) {
+        try (ReadView view = HeapGuard.guard(store.view())) {
             components = StateComponents.load(view, store, options, history, components.leases());
             v2Store.reloadFrom(view);
             if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {

@@ -12,8 +12,8 @@ import java.util.List;
  * <ul>
  *   <li>All methods are called sequentially by one thread that is dedicated to this listener. No
  *       client, other listener or server component waits for that thread, so the methods may block.
- *   <li>A slow listener receives larger batches. Once 65,536 records or 16 MiB of record text are
- *       queued, further records are dropped and counted.
+ *   <li>A slow listener receives larger batches. Once 65,536 records are queued, or they use 1/64
+ *       of the heap (at most 64 MiB), further records are dropped and counted.
  *   <li>If {@link #record} throws, that batch counts as dropped and delivery continues with the
  *       next one. The member logs the first of a series of consecutive failures.
  *   <li>A request is recorded after it completes, whether it succeeded or was rejected, in

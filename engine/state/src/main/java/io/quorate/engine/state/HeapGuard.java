@@ -1,0 +1,125 @@
+package io.quorate.engine.state;
+
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports that the state does not fit in the heap, shortly before the JVM would exit with an {@link
+ * OutOfMemoryError} that explains nothing. It measures the heap instead of estimating it, so it
+ * never refuses a state that would have fitted with room to run.
+ */
+public final class HeapGuard {
+    private static final double COLLECT_ABOVE = 0.9;
+    private static final double FAIL_ABOVE = 0.85;
+
+    /** The amount of loaded data between two checks. */
+    private static final int CHECK_INTERVAL_BYTES = 256 << 10;
+
+    /** An upper bound on the heap that a loaded record retains, apart from its content. */
+    private static final int RECORD_OVERHEAD_BYTES = 256;
+
+    private HeapGuard() {}
+
+    /**
+     * Checks that the heap has room left. Runs a full garbage collection if it appears to have
+     * none.
+     *
+     * @throws StorageException.FatalException if the heap is almost full of live objects
+     */
+    public static void check() {
+        if (usedFraction() < COLLECT_ABOVE) return;
+        System.gc();
+        if (usedFraction() < FAIL_ABOVE) return;
+        throw new StorageException.FatalException(
+                "not enough memory for this data: the key index, leases, users and v2 keys do not"
+                        + " fit"
+                        + " in a heap of %d MiB; raise the container's memory limit or --memory-limit"
+                                .formatted(Runtime.getRuntime().maxMemory() >> 20),
+                null);
+    }
+
+    private static double usedFraction() {
+        Runtime runtime = Runtime.getRuntime();
+        return (double) (runtime.totalMemory() - runtime.freeMemory()) / runtime.maxMemory();
+    }
+
+    /** Returns a view whose cursors call {@link #check} as they advance. It owns the given view. */
+    static ReadView guard(ReadView view) {
+        return new GuardedView(view);
+    }
+
+    private record GuardedView(ReadView view) implements ReadView {
+        @Override
+        public LogPosition applied() {
+            return view.applied();
+        }
+
+        @Override
+        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
+            return view.get(keyspace, key);
+        }
+
+        @Override
+        public Cursor cursor(
+                Keyspace keyspace,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
+            return new GuardedCursor(view.cursor(keyspace, from, toExclusive, descending));
+        }
+
+        @Override
+        public void close() {
+            view.close();
+        }
+    }
+
+    private static final class GuardedCursor implements Cursor {
+        private final Cursor cursor;
+        private long uncheckedBytes;
+
+        GuardedCursor(Cursor cursor) {
+            this.cursor = cursor;
+        }
+
+        @Override
+        public boolean next() {
+            uncheckedBytes += RECORD_OVERHEAD_BYTES;
+            if (uncheckedBytes > CHECK_INTERVAL_BYTES) {
+                uncheckedBytes = 0;
+                check();
+            }
+            return cursor.next();
+        }
+
+        @Override
+        public byte[] key() {
+            return counted(cursor.key());
+        }
+
+        @Override
+        public byte[] value() {
+            return counted(cursor.value());
+        }
+
+        private byte[] counted(byte[] bytes) {
+            uncheckedBytes += bytes.length;
+            return bytes;
+        }
+
+        @Override
+        public int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
+            return cursor.readValuePrefixAndSuffix(prefix, suffix);
+        }
+
+        @Override
+        public void close() {
+            cursor.close();
+        }
+    }
+}
