@@ -9,7 +9,7 @@ module io.quorate.engine.state {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.v2store;
     requires io.quorate.api.proto;
-    requires io.quorate.api.common;
+    requires transitive io.quorate.api.common;
     requires transitive io.quorate.spi.storage;
 
     exports io.quorate.engine.state;

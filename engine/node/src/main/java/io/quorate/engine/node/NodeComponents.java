@@ -179,7 +179,7 @@ final class NodeComponents {
         this.state =
                 StateMachine.open(
                         this.store,
-                        StateOptions.DEFAULT,
+                        StateOptions.DEFAULT.with(config.memory()),
                         task -> runtime.workers().execute("watch-dispatch", task));
 
         // Identity and initial state.

@@ -130,7 +130,8 @@ final class KvTokenStore implements TokenStore {
                 for (WatchMessage message = stream.next();
                         message != null;
                         message = stream.next()) {
-                    if (!(message instanceof WatchMessage.Created)) return;
+                    // After a rejection, wait for the timeout, or the client would poll at once.
+                    if (!(message instanceof WatchMessage.Created || message instanceof WatchMessage.Rejected)) return;
                 }
             } while (signals.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
         } catch (InterruptedException e) {

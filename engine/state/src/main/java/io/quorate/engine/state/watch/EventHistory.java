@@ -16,6 +16,9 @@ import java.util.Objects;
  * all its successors alive in every young collection.
  */
 public final class EventHistory {
+    /** How far {@link #retainAfter} may extend the size limit. */
+    static final long MAX_RETAINED_BYTES = 4 << 20;
+
     /** Size limit for the events of committed revisions. */
     private final long maxCommittedBytes;
 
@@ -34,7 +37,7 @@ public final class EventHistory {
         oldest = newest = new Node(revision, List.of());
     }
 
-    /** Appends the events of the next revision. */
+    /** Appends the events of the next revision, in the order of their sub revisions. */
     public void append(long revision, List<WatchEvent> events) {
         Node node = new Node(revision, events);
         bytes += node.bytes;
@@ -43,10 +46,10 @@ public final class EventHistory {
     }
 
     /**
-     * Empties the history after a snapshot install. A thread that is traversing the old list
-     * reaches its end.
+     * Empties the history, after a snapshot install or a revision whose events are too many to
+     * keep. A thread that is traversing the old list reaches its end, and continues in the store.
      *
-     * @param revision the last revision of the new state, which is in the store
+     * @param revision the last revision, which is in the store with all earlier ones
      */
     public void reset(long revision) {
         bytes = 0;
@@ -59,7 +62,8 @@ public final class EventHistory {
     public synchronized void onCommitted() {
         while (bytes > maxCommittedBytes
                 && oldest.next != null
-                && oldest.revision < retainAfterRevision) {
+                && (oldest.revision < retainAfterRevision
+ || bytes - maxCommittedBytes > MAX_RETAINED_BYTES)) {
             Node evictedNode = oldest;
             oldest = Objects.requireNonNull(evictedNode.next);
             bytes -= oldest.bytes;
@@ -68,8 +72,8 @@ public final class EventHistory {
     }
 
     /**
-     * Prevents the revisions after {@code revision} from being trimmed, until the next call. Pass 0
-     * before locating the start of a traversal, and {@link Long#MAX_VALUE} to lift the restriction.
+     * Prevents the revisions after {@code revision} from being trimmed, until the next call or
+     * until they exceed {@link #MAX_RETAINED_BYTES}. Pass {@link Long#MAX_VALUE} to lift the restriction.
      * May be called from any thread, but there is only one such restriction at a time.
      */
     synchronized void retainAfter(long revision) {
@@ -90,7 +94,7 @@ public final class EventHistory {
     static final class Node {
         final long revision;
         final List<WatchEvent> events;
-        final int bytes;
+        final long bytes;
 
         /** Null for the last node and for evicted nodes. */
         volatile @Nullable Node next;
@@ -98,7 +102,7 @@ public final class EventHistory {
         Node(long revision, List<WatchEvent> events) {
             this.revision = revision;
             this.events = events;
-            int totalBytes = 64;
+            long totalBytes = 64;
             for (WatchEvent event : events) totalBytes += event.bytes();
             bytes = totalBytes;
         }

@@ -3,58 +3,72 @@ package io.quorate.engine.state.watch;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.engine.state.schema.RevisionKey;
 
 import org.jspecify.annotations.Nullable;
 
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
  * A put or a deletion of one key. An event and its arrays are shared by all watchers that receive
  * it, and must not be modified. Thread-safe.
  */
 public final class WatchEvent {
+    private static final int OVERHEAD_BYTES = 96;
+    private static final AtomicIntegerFieldUpdater<WatchEvent> HOLDERS =
+            AtomicIntegerFieldUpdater.newUpdater(WatchEvent.class, "holders");
+
     private final byte[] key;
     private final long revision;
-    private final boolean delete;
+    private final int subRevision;
 
-    /** The stored record: the whole key-value for a put, and only the key for a deletion. */
-    private final byte[] record;
+    /** The stored record of a put, or null for a deletion. */
+    private final byte @Nullable [] record;
 
-    /**
-     * Used to find the previous version; null for an event that was read from the store. This is
-     * the event's own entry, so that compaction can unlink older versions and the event does not
-     * keep them alive.
-     */
-    private final @Nullable IndexEntry entry;
+    private final byte @Nullable [] previousRecord;
 
     /** Encoded lazily. The race is benign, because all threads compute the same bytes. */
-    private byte @Nullable [] keyValue;
+    private volatile byte @Nullable [] deletedKeyValue;
 
-    /** Loaded lazily. The race is benign, because all threads find the same record. */
-    private volatile @Nullable PreviousRecord previous;
+    /**
+     * Lets watchers share the result of {@link #withPrevious}. The reference is weak, because the
+     * previous record is not part of this event's size.
+     */
+    private volatile @Nullable WeakReference<WatchEvent> cachedWithPrevious;
+
+    /** The number of queued messages and pages that hold this event; see {@link WatchMemory}. */
+    @SuppressWarnings("UnusedVariable") // accessed through HOLDERS
+    private volatile int holders;
 
     private WatchEvent(
-            byte[] key, long revision, boolean delete, byte[] record, @Nullable IndexEntry entry) {
+            byte[] key,
+            long revision,
+            int subRevision,
+            byte @Nullable [] record,
+            byte @Nullable [] previousRecord) {
         this.key = key;
         this.revision = revision;
-        this.delete = delete;
+        this.subRevision = subRevision;
         this.record = record;
-        this.entry = entry;
-        this.keyValue = delete ? null : record;
+        this.previousRecord = previousRecord;
     }
 
+    /** Returns the event for a new version, which must still have its record. */
     public static WatchEvent of(IndexEntry entry) {
-        return new WatchEvent(
-                entry.key,
-                entry.mainRevision,
-                entry.tombstone(),
-                Objects.requireNonNull(entry.record()),
-                entry);
+        byte[] record = entry.tombstone() ? null : Objects.requireNonNull(entry.record());
+        return new WatchEvent(entry.key, entry.mainRevision, entry.subRevision(), record, null);
     }
 
-    static WatchEvent fromRecord(byte[] key, long revision, boolean delete, byte[] record) {
-        return new WatchEvent(key, revision, delete, record, null);
+    static WatchEvent fromRecord(byte[] revisionKey, byte[] record) {
+        return new WatchEvent(
+                new KeyValueCodec().read(record).key(),
+                RevisionKey.mainRevision(revisionKey),
+                Math.toIntExact(RevisionKey.subRevision(revisionKey)),
+                RevisionKey.isTombstone(revisionKey) ? null : record,
+                null);
     }
 
     public byte[] key() {
@@ -66,13 +80,17 @@ public final class WatchEvent {
         return revision;
     }
 
+    int subRevision() {
+        return subRevision;
+    }
+
     public boolean isDelete() {
-        return delete;
+        return record == null;
     }
 
     /** Returns whether this is a put that created the key. */
     public boolean isCreate() {
-        return !delete && new KeyValueCodec().read(record).createRevision() == revision;
+        return record != null && new KeyValueCodec().read(record).createRevision() == revision;
     }
 
     /**
@@ -80,10 +98,11 @@ public final class WatchEvent {
      * revision.
      */
     public byte[] keyValue() {
-        byte[] encoded = keyValue;
+        if (record != null) return record;
+        byte[] encoded = deletedKeyValue;
         if (encoded == null) {
             encoded = KeyValueCodec.encode(key, 0, revision, 0, new byte[0], 0);
-            keyValue = encoded;
+            deletedKeyValue = encoded;
         }
         return encoded;
     }
@@ -94,40 +113,49 @@ public final class WatchEvent {
     }
 
     /**
-     * Returns the encoded {@code mvccpb.KeyValue} before the change, or null if the key did not
-     * exist or that version has been compacted. Available only if the watch requested it; see
-     * {@link WatchMessage.Events#prevKv}.
+     * Returns the encoded {@code mvccpb.KeyValue} before the change, or null if the watch did not
+     * request it, the key did not exist, or that version has been compacted.
      */
     public byte @Nullable [] previousKeyValue() {
-        PreviousRecord loaded = previous;
-        return loaded == null ? null : loaded.record;
+        return previousRecord;
     }
 
-    boolean isPreviousLoaded() {
-        return previous != null;
+    /** Returns a copy that has a previous key-value. */
+    WatchEvent withPrevious(byte[] previous) {
+        WatchEvent copy = new WatchEvent(key, revision, subRevision, record, previous);
+        cachedWithPrevious = new WeakReference<>(copy);
+        return copy;
     }
 
-    /** Sets the previous record, or null if there is none. */
-    void setPrevious(byte @Nullable [] previousRecord) {
-        previous = new PreviousRecord(previousRecord);
+    /** Returns the result of an earlier {@link #withPrevious}, if it is still on the heap. */
+    @Nullable WatchEvent cachedWithPrevious() {
+        WeakReference<WatchEvent> cached = cachedWithPrevious;
+        return cached == null ? null : cached.get();
     }
 
-    @Nullable IndexEntry entry() {
-        return entry;
+    /** Adds a holder, and returns whether it is the only one. */
+    boolean retain() {
+        return HOLDERS.getAndIncrement(this) == 0;
     }
 
-    /** Returns the approximate heap usage in bytes. */
-    int bytes() {
-        return record.length + key.length + 64;
+    /** Removes a holder, and returns whether it was the last one. */
+    boolean release() {
+        return HOLDERS.decrementAndGet(this) == 0;
+    }
+
+    /** Returns the approximate heap usage in bytes, which exceeds the encoded size. */
+    public int bytes() {
+        return OVERHEAD_BYTES
+                + key.length
+                + (record == null ? key.length : record.length)
+                + (previousRecord == null ? 0 : previousRecord.length);
     }
 
     @Override
     public String toString() {
-        return (delete ? "DELETE " : "PUT ")
+        return (isDelete() ? "DELETE " : "PUT ")
                 + new String(key, StandardCharsets.UTF_8)
                 + "@"
                 + revision;
     }
-
-    private record PreviousRecord(byte @Nullable [] record) {}
 }

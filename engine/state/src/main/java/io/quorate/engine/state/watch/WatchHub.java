@@ -2,18 +2,21 @@ package io.quorate.engine.state.watch;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
+import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +24,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -35,7 +37,11 @@ import java.util.function.Supplier;
  *
  * <p>A watcher is unsynced if it starts at a past revision or its stream's queue was full. The
  * dispatcher ignores it. Instead, its consumer reads the missed events with a {@link
- * HistoryReader}, and marks the watcher as synced once it has caught up.
+ * HistoryBatch}, and marks the watcher as synced once it has caught up.
+ *
+ * <p>All streams share one memory limit; see {@link WatchMemory}. Above it, the hub evicts the
+ * undelivered events of the slowest streams, and rewinds their watchers, which become unsynced. No
+ * stream waits for the client of another, and none is closed to free memory.
  *
  * <p>Guarantees for each watch:
  *
@@ -68,21 +74,31 @@ public final class WatchHub implements AutoCloseable {
      */
     private static final int MAX_INLINE_DISPATCH_WORK = 128;
 
-    private final StateStore store;
+    /** The dispatcher leaves a revision to the consumers if its lists would exceed this size. */
+    private static final long MAX_DISPATCH_BYTES = 2 << 20;
+
+    /** Messages above this size are {@link WatchMessage.LargeEvents}. */
+    private static final int MAX_SMALL_MESSAGE_BYTES = 32 << 10;
+
+    final HistoryReader reader;
+    final WatchMemory memory;
+    final StateSeqLock seqLock;
+    final RevisionPins pins;
+
     private final EventHistory history;
-    private final Supplier<IndexSnapshot> snapshotSupplier;
-    private final StateSeqLock seqLock;
     private final Executor dispatcher;
     private final AtomicBoolean dispatchScheduled = new AtomicBoolean();
 
     /**
-     * Guards the fields below, each stream's watchers, and the watchers' states. Normally held only
-     * briefly.
+     * Guards the fields below, each stream's watchers, and the watchers' states. Held only briefly,
+     * except during a snapshot install and while the dispatcher reads the store.
      */
     private final ReentrantLock lock = new ReentrantLock();
 
-    private final Set<WatchStream> streams = new HashSet<>();
+    private final Set<WatchStream> streams = new LinkedHashSet<>();
     private final WatcherIndex syncedWatchers = new WatcherIndex();
+    private final EventMatcher matcher = new EventMatcher(syncedWatchers);
+    private long nextUnsyncedOrder;
 
     /** The apply thread reads this without the lock. */
     private volatile int watcherCount;
@@ -100,15 +116,6 @@ public final class WatchHub implements AutoCloseable {
      */
     private EventHistory.@Nullable Node lastDispatched;
 
-    /** The watchers that match the revision being dispatched. */
-    private final List<Watcher> matchedWatchers = new ArrayList<>();
-
-    /** The event that {@link #collector} matches against. */
-    @SuppressWarnings("NullAway.Init")
-    private WatchEvent currentEvent;
-
-    private final Consumer<Watcher> collector = this::collectIfAccepted;
-
     private final LongAdder queuedEvents = new LongAdder();
     private final LongAdder deliveredEvents = new LongAdder();
 
@@ -123,10 +130,13 @@ public final class WatchHub implements AutoCloseable {
             EventHistory history,
             Supplier<IndexSnapshot> snapshotSupplier,
             StateSeqLock seqLock,
+            RevisionPins pins,
+            MemoryBudget budget,
             Executor dispatcher) {
-        this.store = store;
+        this.reader = new HistoryReader(store, history, snapshotSupplier);
+        this.memory = new WatchMemory(budget);
+        this.pins = pins;
         this.history = history;
-        this.snapshotSupplier = snapshotSupplier;
         this.seqLock = seqLock;
         this.dispatcher = dispatcher;
     }
@@ -147,7 +157,10 @@ public final class WatchHub implements AutoCloseable {
             if (accepted) {
                 streams.add(stream);
                 this.streamCount = streams.size();
-            } else stream.enqueueControl(new WatchMessage.Closed());
+            } else {
+ stream.markClosed();
+ stream.enqueueControl(new WatchMessage.Closed());
+}
         } finally {
             lock.unlock();
         }
@@ -238,10 +251,7 @@ public final class WatchHub implements AutoCloseable {
         lock.lock();
         try {
             dispatchPending(streamsToWake);
-            for (WatchStream stream : streams) {
-                for (Watcher watcher : stream.watchers.values()) markUnsynced(watcher);
-                streamsToWake.add(stream);
-            }
+            markAllUnsynced(streamsToWake);
             // The replacement finishes before the lock is released, so the next holder of the lock
             // either reads the new state or is woken.
             seqLock.write(replacement);
@@ -252,11 +262,20 @@ public final class WatchHub implements AutoCloseable {
         wake(streamsToWake);
     }
 
-    private void markUnsynced(Watcher watcher) {
-        if (watcher.state != Watcher.State.SYNCED) return;
-        watcher.nextRevision =
-                Math.max(watcher.nextRevision, requireNonNull(lastDispatched).revision + 1);
+    private void markAllUnsynced(Set<WatchStream> streamsToWake) {
+        for (WatchStream stream : streams) {
+            for (Watcher watcher : stream.watchers.values()) {
+                if (watcher.state != Watcher.State.SYNCED) continue;
+                long undispatched = requireNonNull(lastDispatched).revision + 1;
+                markUnsynced(watcher, Math.max(watcher.nextRevision, undispatched));
+            }
+            streamsToWake.add(stream);
+        }
+    }
+
+    private void markUnsynced(Watcher watcher, long nextRevision) {
         syncedWatchers.remove(watcher);
+        watcher.nextRevision = nextRevision;
         addUnsynced(watcher);
     }
 
@@ -277,12 +296,17 @@ public final class WatchHub implements AutoCloseable {
     /** Dispatches all published revisions to the synced watchers. */
     private void dispatchPending(Set<WatchStream> streamsToWake) {
         if (lastDispatched == null) return;
-        long revision = snapshotSupplier.get().revision();
-        for (EventHistory.Node node = lastDispatched.next;
-                node != null && node.revision <= revision;
-                node = lastDispatched.next) {
-            if (syncedWatchers.size() > 0) dispatch(node, streamsToWake);
+        long revision = reader.revision();
+        while (lastDispatched.revision < revision) {
+            EventHistory.Node node = lastDispatched.next;
+            if (node != null) {
+                if (syncedWatchers.size() > 0) dispatch(node, streamsToWake);
+            } else {
+                node = findNode(Math.min(history.oldest().revision, revision));
+                dispatchFromStore(lastDispatched.revision + 1, node.revision, streamsToWake);
+            }
             lastDispatched = node;
+            if (memory.isOverLimit()) evictSlowest(null);
         }
         history.retainAfter(lastDispatched.revision);
     }
@@ -294,42 +318,63 @@ public final class WatchHub implements AutoCloseable {
 
     private void dispatch(EventHistory.Node node, Set<WatchStream> streamsToWake) {
         for (WatchEvent event : node.events) {
-            currentEvent = event;
-            syncedWatchers.visit(event.key(), collector);
+            matcher.match(event);
+            if (matcher.referenceBytes() > MAX_DISPATCH_BYTES) markMatchedUnsynced(streamsToWake);
         }
-        for (Watcher watcher : matchedWatchers) {
-            List<WatchEvent> events = watcher.takeCollected();
+        for (PendingEvents message : matcher.take()) {
             // If all events match, which is common, share the list as well.
-            if (events.size() == node.events.size()) events = node.events;
-            enqueue(watcher, events, node);
+            if (message.count == node.events.size()) message.events = node.events;
+            message.storeRevision = node.revision;
+            Watcher watcher = message.watcher;
+            if (watcher.stream.offer(message)) watcher.nextRevision = node.revision + 1;
+            else markUnsynced(watcher, node.revision);
             streamsToWake.add(watcher.stream);
         }
-        matchedWatchers.clear();
     }
 
-    private void collectIfAccepted(Watcher watcher) {
-        if (watcher.accepts(currentEvent) && watcher.collect(currentEvent)) {
-            matchedWatchers.add(watcher);
+    /**
+     * Handles revisions that the history does not have, because they were too large or the
+     * dispatcher fell behind. One scan finds the affected watchers, which then read the events
+     * themselves.
+     */
+    private void dispatchFromStore(long first, long last, Set<WatchStream> streamsToWake) {
+        if (syncedWatchers.size() == 0) return;
+        try {
+            reader.scan(
+                    first,
+                    0,
+                    last,
+                    event -> {
+                        if (matcher.match(event)) markMatchedUnsynced(streamsToWake);
+                        return syncedWatchers.size() > 0;
+                    });
+            if (first < reader.compactRevision()) markAllUnsynced(streamsToWake);
+        } catch (StorageException e) {
+            // The consumers repeat the read, and report the failure to their clients.
+            markAllUnsynced(streamsToWake);
         }
     }
 
-    private void enqueue(Watcher watcher, List<WatchEvent> events, EventHistory.Node node) {
-        var message = new WatchMessage.Events(watcher.id, node.revision, events, watcher.query);
-        if (watcher.stream.offer(message, node)) {
-            watcher.nextRevision = node.revision + 1;
-            queuedEvents.add(events.size());
-        } else {
-            syncedWatchers.remove(watcher);
-            watcher.nextRevision = node.revision;
-            addUnsynced(watcher);
+    private void markMatchedUnsynced(Set<WatchStream> streamsToWake) {
+        for (PendingEvents message : matcher.take()) {
+            markUnsynced(message.watcher, message.firstRevision);
+            streamsToWake.add(message.watcher.stream);
         }
     }
 
+    /** Marks a watcher as unsynced, behind the other unsynced watchers of its stream. */
     private void addUnsynced(Watcher watcher) {
         watcher.state = Watcher.State.UNSYNCED;
-        watcher.stream.unsyncedWatchers.add(watcher);
-        watcher.unsyncedAtDrainCount = watcher.stream.onUnsynced();
+        watcher.unsyncedOrder = nextUnsyncedOrder++;
+        watcher.stream.unsyncedWatchers.put(watcher.unsyncedOrder, watcher);
+        watcher.stream.onUnsyncedWatchersChanged();
         unsyncedWatcherCount = unsyncedWatcherCount + 1;
+    }
+
+    private void removeUnsynced(Watcher watcher) {
+        watcher.stream.unsyncedWatchers.remove(watcher.unsyncedOrder);
+        watcher.stream.onUnsyncedWatchersChanged();
+        unsyncedWatcherCount = unsyncedWatcherCount - 1;
     }
 
     private void addSynced(Watcher watcher) {
@@ -343,6 +388,69 @@ public final class WatchHub implements AutoCloseable {
 
     private static void wake(WatchStream stream) {
         if (stream.clearParked()) stream.wake();
+    }
+
+    // ---- eviction ----
+
+    /**
+     * Evicts all undelivered events if other responses are waiting for memory. Should be called
+     * about once per second while streams are open.
+     */
+    public void evictIfContended() {
+        if (!memory.isContended() || !lock.tryLock()) return;
+        try {
+            streams.forEach(this::evict);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Enforces the memory limit after a consumer has read events, which are spared. */
+    void evictIfOverLimit(WatchStream consumer) {
+        if (!memory.isOverLimit()) return;
+        lock.lock();
+        try {
+            if (memory.isOverLimit()) evictSlowest(consumer);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Evicts from stalled streams first, and then from those that hold the most. */
+    private void evictSlowest(@Nullable WatchStream spared) {
+        record Candidate(WatchStream stream, boolean active, long bytes) {}
+        List<Candidate> candidates = new ArrayList<>();
+        for (WatchStream stream : streams) {
+            long bytes = stream.evictableBytes();
+            if (bytes > 0 && stream != spared) {
+                candidates.add(new Candidate(stream, stream.clearActive(), bytes));
+            }
+        }
+        candidates.sort(
+                Comparator.comparing(Candidate::active)
+                        .thenComparingLong(candidate -> -candidate.bytes()));
+        for (Candidate candidate : candidates) {
+            if (memory.hasHeadroom()) return;
+            evict(candidate.stream());
+        }
+    }
+
+    private void evict(WatchStream stream) {
+        stream.evictPage();
+        rewind(stream, stream.evictQueuedEvents(/* allProgress= */ false));
+    }
+
+    /** Makes watchers read undelivered events again. Their consumer is not parked. */
+    private void rewind(WatchStream stream, List<PendingEvents> undelivered) {
+        if (undelivered.isEmpty()) return;
+        stream.rewindCount++;
+        for (PendingEvents message : undelivered) {
+            Watcher watcher = message.watcher;
+            long nextRevision = Math.min(watcher.nextRevision, message.firstRevision);
+            if (watcher.state == Watcher.State.SYNCED) markUnsynced(watcher, nextRevision);
+            else watcher.nextRevision = nextRevision;
+        }
+        stream.onUnsyncedWatchersChanged();
     }
 
     // ---- called by streams ----
@@ -365,7 +473,7 @@ public final class WatchHub implements AutoCloseable {
         try {
             if (stream.isClosed()) return;
             stream.enqueueControl(
-                    new WatchMessage.Rejected(snapshotSupplier.get().revision(), reason));
+                    new WatchMessage.Rejected(reader.revision(), reason));
         } finally {
             lock.unlock();
         }
@@ -375,9 +483,12 @@ public final class WatchHub implements AutoCloseable {
     private long createLocked(WatchStream stream, long watchId, WatchQuery query) {
         KeyRange range = keyRangeOf(query);
         String rejectionReason = rejectionReason(stream, watchId, query, range);
+        if (rejectionReason == null && !memory.tryAddWatcher(query)) {
+            rejectionReason = EtcdError.OVERLOADED.message();
+        }
         if (rejectionReason != null) {
             stream.enqueueControl(
-                    new WatchMessage.Rejected(snapshotSupplier.get().revision(), rejectionReason));
+                    new WatchMessage.Rejected(reader.revision(), rejectionReason));
             return WatchStream.ALL_WATCHES;
         }
         long id = watchId == 0 ? stream.nextFreeId() : watchId;
@@ -385,10 +496,8 @@ public final class WatchHub implements AutoCloseable {
         stream.watchers.put(id, watcher);
         // Must precede reading the published revision; see onPublished().
         watcherCount++;
-        if (lastDispatched == null) history.retainAfter(0);
-        EventHistory.Node oldest = history.oldest();
-        long revision = snapshotSupplier.get().revision();
-        if (lastDispatched == null) setLastDispatched(findNode(oldest, revision));
+        long revision = reader.revision();
+        if (lastDispatched == null) setLastDispatched(findNode(revision));
         stream.enqueueControl(new WatchMessage.Created(id, revision, query));
         boolean startsInPast = query.startRevision() != 0 && query.startRevision() <= revision;
         watcher.nextRevision =
@@ -423,17 +532,14 @@ public final class WatchHub implements AutoCloseable {
         return null;
     }
 
-    /**
-     * Returns the history node of a revision.
-     *
-     * @param oldest must have been obtained before {@code revision}
-     */
-    private EventHistory.Node findNode(EventHistory.Node oldest, long revision) {
-        EventHistory.Node newest = history.newest();
-        if (newest.revision <= revision) return newest;
-        EventHistory.Node node = oldest;
-        // The list is retained, and continues past the revision.
-        while (requireNonNull(node.next).revision <= revision) node = requireNonNull(node.next);
+    /** Returns the history node of a published revision, or an unlinked node if it is trimmed. */
+    private EventHistory.Node findNode(long revision) {
+        EventHistory.Node node = history.newest();
+        while (node.revision != revision) {
+            EventHistory.Node next = node.next;
+            node = next != null && node.revision < revision ? next : history.oldest();
+            if (node.revision > revision) return new EventHistory.Node(revision, List.of());
+        }
         return node;
     }
 
@@ -444,7 +550,7 @@ public final class WatchHub implements AutoCloseable {
             if (watcher == null) return false;
             end(watcher);
             stream.enqueueControl(
-                    new WatchMessage.Canceled(watchId, snapshotSupplier.get().revision()));
+                    new WatchMessage.Canceled(watchId, reader.revision()));
         } finally {
             lock.unlock();
         }
@@ -456,16 +562,13 @@ public final class WatchHub implements AutoCloseable {
     private void end(Watcher watcher) {
         switch (watcher.state) {
             case SYNCED -> syncedWatchers.remove(watcher);
-            case UNSYNCED -> {
-                watcher.stream.unsyncedWatchers.remove(watcher);
-                if (watcher.stream.unsyncedWatchers.isEmpty()) watcher.stream.onAllSynced();
-                unsyncedWatcherCount = unsyncedWatcherCount - 1;
-            }
+            case UNSYNCED -> removeUnsynced(watcher);
             case ENDED -> {
                 return;
             }
         }
         watcher.state = Watcher.State.ENDED;
+        memory.removeWatcher(watcher.query);
         watcherCount--;
         if (watcherCount == 0) setLastDispatched(null);
     }
@@ -542,21 +645,71 @@ public final class WatchHub implements AutoCloseable {
     // ---- called by consumers ----
 
     /**
-     * Counts the events of a message that is being delivered, and loads their previous key-values
-     * if requested.
+     * Turns dequeued events into a message, with their previous key-values if requested.
+     *
+     * @return null if the events could not be read because of compaction; the watcher is rewound
      */
-    void onDelivered(WatchMessage message) {
-        if (message instanceof WatchMessage.Events events) {
-            deliveredEvents.add(events.events().size());
-            if (events.prevKv()) loadPrevKvs(events);
+    @Nullable WatchMessage deliver(PendingEvents pending) {
+        Watcher watcher = pending.watcher;
+        List<WatchEvent> events = smallEvents(pending);
+        if (events != null) {
+            deliveredEvents.add(pending.count);
+            return new WatchMessage.Events(watcher.id, pending.storeRevision, events, watcher.query);
+        }
+        EventCursor cursor = new EventCursor(this, pending);
+        pending.events = null;
+        watcher.stream.setCursor(cursor);
+        try {
+            cursor.peek();
+        } catch (EtcdException compacted) {
+            watcher.stream.setCursor(null);
+            putBack(pending);
+            return null;
+        }
+        evictIfOverLimit(watcher.stream);
+        deliveredEvents.add(pending.count);
+        return new WatchMessage.LargeEvents(watcher.id, pending.storeRevision, cursor, watcher.query);
+    }
+
+    private void putBack(PendingEvents pending) {
+        WatchStream stream = pending.watcher.stream;
+        lock.lock();
+        try {
+            rewind(stream, stream.evictQueuedEvents(/* allProgress= */ true));
+            rewind(stream, List.of(pending));
+        } finally {
+            lock.unlock();
         }
     }
 
-    private void loadPrevKvs(WatchMessage.Events events) {
-        seqLock.read(() -> {
-            HistoryReader.loadPrevKvs(events, store, snapshotSupplier);
-            return events;
-        });
+    /** Returns the events as they are delivered, or null if they are large. */
+    private @Nullable List<WatchEvent> smallEvents(PendingEvents pending) {
+        List<WatchEvent> events = pending.events;
+        WatchQuery query = pending.watcher.query;
+        if (events == null || pending.eventBytes > MAX_SMALL_MESSAGE_BYTES) return null;
+        if (!query.prevKv()) return events;
+        while (true) {
+            long compactRevision = reader.compactRevision();
+            List<WatchEvent> loaded = seqLock.read(() -> withPrevious(events, query, compactRevision));
+            if (compactRevision != reader.compactRevision()) continue;
+            return loaded.isEmpty() ? null : loaded;
+        }
+    }
+
+    /** Adds the previous key-values, or returns an empty list if they make the message large. */
+    private List<WatchEvent> withPrevious(
+            List<WatchEvent> events, WatchQuery query, long compactRevision) {
+        List<WatchEvent> loaded = new ArrayList<>(events.size());
+        long remainingBytes = MAX_SMALL_MESSAGE_BYTES;
+        try (var previous = reader.previousLoader(query, compactRevision)) {
+            for (WatchEvent event : events) {
+                WatchEvent complete = previous.load(event, remainingBytes);
+                if (complete == null || complete.bytes() > remainingBytes) return List.of();
+                remainingBytes -= complete.bytes();
+                loaded.add(complete);
+            }
+        }
+        return loaded;
     }
 
     /** Returns whether the hub is closed, after which the store may be closed or reused. */
@@ -564,60 +717,67 @@ public final class WatchHub implements AutoCloseable {
         return closed;
     }
 
-    void onDequeued(int eventCount) {
-        queuedEvents.add(-eventCount);
+    void onQueued(PendingEvents message) {
+        memory.retain(message.events);
+        queuedEvents.add(message.count);
     }
 
-    /** Reads one batch of missed events for the unsynced watchers of a stream. */
-    void readHistory(WatchStream stream, ArrayDeque<WatchMessage> output) {
-        List<Watcher> unsyncedWatchers;
-        lock.lock();
-        try {
-            unsyncedWatchers = new ArrayList<>(stream.unsyncedWatchers.size());
-            for (Watcher watcher : stream.unsyncedWatchers) {
-                if (stream.canReadHistory(watcher.unsyncedAtDrainCount)) {
-                    unsyncedWatchers.add(watcher);
-                }
-            }
-        } finally {
-            lock.unlock();
-        }
-        if (unsyncedWatchers.isEmpty()) return;
-        long sequence = seqLock.sequence();
-        HistoryReader.Batch batch =
-                new HistoryReader(store, history, snapshotSupplier).read(unsyncedWatchers);
-        // The read overlapped a snapshot install. The consumer is woken again when the install
-        // completes.
-        if (!seqLock.validate(sequence)) return;
-        output.addAll(batch.messages());
-        lock.lock();
-        try {
-            for (Watcher watcher : batch.compactedWatchers()) endCompacted(watcher, batch, output);
-            for (Watcher watcher : unsyncedWatchers) advanceWatcher(watcher, batch);
-            if (stream.unsyncedWatchers.isEmpty()) stream.onAllSynced();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private void endCompacted(
-            Watcher watcher, HistoryReader.Batch batch, ArrayDeque<WatchMessage> output) {
-        if (watcher.state != Watcher.State.UNSYNCED) return;
-        end(watcher);
-        watcher.stream.watchers.remove(watcher.id);
-        output.add(new WatchMessage.Compacted(watcher.id, batch.compactRevision()));
+    void onDequeued(PendingEvents message) {
+        memory.release(message.events);
+        queuedEvents.add(-message.count);
     }
 
     /**
-     * Advances a watcher past a batch, and marks it as synced if it has caught up with the
-     * dispatcher.
+     * Queues one batch of missed events for the unsynced watchers of a stream.
+     *
+     * @return the stream's first message, if any. It is dequeued before another thread can evict
+     *     it, which guarantees progress
      */
-    private void advanceWatcher(Watcher watcher, HistoryReader.Batch batch) {
-        if (watcher.state != Watcher.State.UNSYNCED) return;
-        watcher.nextRevision = Math.max(watcher.nextRevision, batch.endRevision() + 1);
-        if (batch.endRevision() < requireNonNull(lastDispatched).revision) return;
-        watcher.stream.unsyncedWatchers.remove(watcher);
-        unsyncedWatcherCount = unsyncedWatcherCount - 1;
-        addSynced(watcher);
+    WatchStream.@Nullable Queued readHistory(WatchStream stream) {
+        memory.batchReads.acquireUninterruptibly();
+        try {
+            List<Watcher> watchers;
+            long rewindCount;
+            lock.lock();
+            try {
+                watchers =
+                        stream.unsyncedWatchers.values().stream()
+                                .limit(HistoryBatch.MAX_WATCHERS)
+                                .toList();
+                rewindCount = stream.rewindCount;
+            } finally {
+                lock.unlock();
+            }
+            HistoryBatch batch = seqLock.read(() -> HistoryBatch.read(reader, watchers));
+            lock.lock();
+            try {
+                if (rewindCount == stream.rewindCount) enqueue(batch, watchers);
+                if (memory.isOverLimit()) evictSlowest(stream);
+                return stream.dequeueAfterHistory();
+            } finally {
+                lock.unlock();
+            }
+        } finally {
+            memory.batchReads.release();
+        }
+    }
+
+    private void enqueue(HistoryBatch batch, List<Watcher> watchers) {
+        for (PendingEvents message : batch.messages) {
+            if (message.watcher.state == Watcher.State.UNSYNCED) message.watcher.stream.enqueue(message);
+        }
+        for (Watcher watcher : batch.compactedWatchers) {
+            if (watcher.state != Watcher.State.UNSYNCED) continue;
+            end(watcher);
+            watcher.stream.watchers.remove(watcher.id);
+            watcher.stream.enqueueControl(new WatchMessage.Compacted(watcher.id, batch.compactRevision));
+        }
+        for (Watcher watcher : watchers) {
+            if (watcher.state != Watcher.State.UNSYNCED) continue;
+            watcher.nextRevision = Math.max(watcher.nextRevision, batch.endRevision + 1);
+            removeUnsynced(watcher);
+            if (batch.endRevision < requireNonNull(lastDispatched).revision) addUnsynced(watcher);
+            else addSynced(watcher);
+        }
     }
 }

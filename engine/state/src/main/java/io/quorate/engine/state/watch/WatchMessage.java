@@ -26,7 +26,7 @@ public sealed interface WatchMessage {
      * The events of one or more complete revisions, in order.
      *
      * @param revision the store revision, which may be later than that of the events
-     * @param events at least one event
+     * @param events at least one event, and at most 32 KiB
      */
     record Events(long watchId, long revision, List<WatchEvent> events, WatchQuery query)
             implements WatchMessage {
@@ -38,6 +38,10 @@ public sealed interface WatchMessage {
             return query.prevKv();
         }
     }
+
+    /** Like {@link Events}, for events of any size, which are read as they are consumed. */
+    record LargeEvents(long watchId, long revision, EventCursor events, WatchQuery query)
+            implements WatchMessage {}
 
     /**
      * All events up to and including {@code revision} have been delivered, either for one watch or,

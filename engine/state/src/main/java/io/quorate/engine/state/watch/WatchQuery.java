@@ -38,6 +38,10 @@ public record WatchQuery(
         return new WatchQuery(key, rangeEnd, startRevision, false, false, false, false, false);
     }
 
+    long keyBytes() {
+        return (long) key.length + rangeEnd.length;
+    }
+
     /** Returns whether an event passes the filters. */
     boolean accepts(WatchEvent event) {
         return event.isDelete() ? !noDeletes : !noPuts;

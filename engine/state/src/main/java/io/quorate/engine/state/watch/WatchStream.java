@@ -4,17 +4,19 @@ import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedList;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * A set of watches that share one ordered sequence of messages for a single consumer.
  *
  * <p>The consumer calls {@link #next} until it returns null, and then waits for the stream's
- * callback. Events are buffered in a bounded queue. When the queue is full, the watchers become
+ * callback. Events are buffered in a bounded queue. When the queue is full, or its events are evicted, the watchers become
  * unsynced and later catch up from the history, at the consumer's pace. A slow consumer therefore
  * uses bounded memory, blocks no other thread, and misses events only if they are compacted.
  *
@@ -30,37 +32,57 @@ public final class WatchStream implements AutoCloseable {
     /** Size limit of the queued events. The queue may exceed it by one revision. */
     static final long MAX_QUEUE_BYTES = 1 << 20;
 
-    /** Approximate size of a message, excluding its events, which are shared. */
-    private static final int MESSAGE_OVERHEAD_BYTES = 64;
+    /** Size of the queued control messages at which the stream is backlogged. */
+    private static final long MAX_CONTROL_BYTES = 128 << 10;
+
+    /** An element of the queue. */
+    sealed interface Queued permits Control, PendingEvents {}
+
+    /** A message without events, and the size that it is charged at. */
+    record Control(WatchMessage message, long bytes) implements Queued {}
 
     private final WatchHub hub;
     private final Runnable onAvailable;
 
-    /** Indexed by watch ID. This and the following three fields are guarded by the hub's lock. */
-    final Map<Long, Watcher> watchers = new HashMap<>();
+    // These collections are trees and linked lists, because arrays and hash tables would keep their
+    // peak size.
 
-    final Set<Watcher> unsyncedWatchers = new LinkedHashSet<>();
+    /** Indexed by watch ID. This and the following three fields are guarded by the hub's lock. */
+    final Map<Long, Watcher> watchers = new TreeMap<>();
+
+    /** In the order in which they read the history. */
+    final Map<Long, Watcher> unsyncedWatchers = new TreeMap<>();
+
     private long nextId;
-    private boolean closed;
+
+    /** Incremented when watchers are rewound, which invalidates a concurrent history read. */
+    long rewindCount;
 
     /** Guards the queue and the fields that describe it. Acquired after the hub's lock. */
     private final Object queueLock = new Object();
 
-    private ArrayDeque<WatchMessage> queue = new ArrayDeque<>();
+    @SuppressWarnings("JdkObsolete")
+    private final Deque<Queued> queue = new LinkedList<>();
+
     private long queuedBytes;
+    private long controlBytes;
     private long lastQueuedRevision;
-    private int queuedEventCount;
     private boolean hasUnsyncedWatchers;
-
-    /** Number of times that the consumer has drained the queue. */
-    private long drainCount;
-
     private boolean parked = true;
 
-    /** Messages drained from the queue or read from the history. Confined to the consumer. */
-    private ArrayDeque<WatchMessage> drainedMessages = new ArrayDeque<>();
+    /**
+     * The number of messages to deliver before the next history read. Synced and unsynced watchers
+     * take turns, so that neither starves.
+     */
+    private int messagesBeforeHistory;
 
-    private boolean mustReadHistory;
+    private volatile boolean closed;
+
+    /** The cursor of the message that is being delivered. */
+    private volatile @Nullable EventCursor cursor;
+
+    /** Whether the consumer has made progress, or had nothing to do, since the last eviction. */
+    private volatile boolean active;
 
     WatchStream(WatchHub hub, Runnable onAvailable) {
         this.hub = hub;
@@ -69,7 +91,7 @@ public final class WatchStream implements AutoCloseable {
 
     /**
      * Creates a watch, and queues either {@link WatchMessage.Created} or {@link
-     * WatchMessage.Rejected}.
+     * WatchMessage.Rejected}. A watch is also rejected if the memory for watchers is exhausted.
      *
      * @param watchId an ID that is not in use on this stream, or 0 to assign one
      * @return the watch ID, or {@link #ALL_WATCHES} if the watch was rejected
@@ -128,45 +150,34 @@ public final class WatchStream implements AutoCloseable {
     }
 
     private @Nullable WatchMessage poll() {
+        setCursor(null);
+        markActive();
         while (true) {
-            WatchMessage message = drainedMessages.poll();
-            if (message != null) {
-                hub.onDelivered(message);
-                return message;
+            Queued next;
+            synchronized (queueLock) {
+                boolean readHistory =
+                        hasUnsyncedWatchers && (messagesBeforeHistory == 0 || queue.isEmpty());
+                next = readHistory ? null : dequeue();
+                parked = next == null && !readHistory;
+                if (parked) return null;
             }
-            if (mustReadHistory) {
-                mustReadHistory = false;
-                hub.readHistory(this, drainedMessages);
-            } else if (!drainQueue()) {
-                return null;
+            if (next == null) next = hub.readHistory(this);
+            if (next instanceof Control control) return control.message();
+            if (next instanceof PendingEvents events) {
+                WatchMessage message = hub.deliver(events);
+                if (message != null) return message;
             }
-        }
-    }
-
-    /** Drains the queue. Returns false if there is nothing to deliver and no history to read. */
-    private boolean drainQueue() {
-        synchronized (queueLock) {
-            ArrayDeque<WatchMessage> emptyQueue = drainedMessages;
-            drainedMessages = queue;
-            queue = emptyQueue;
-            queuedBytes = 0;
-            lastQueuedRevision = 0;
-            hub.onDequeued(queuedEventCount);
-            queuedEventCount = 0;
-            drainCount++;
-            mustReadHistory = hasUnsyncedWatchers;
-            parked = drainedMessages.isEmpty() && !hasUnsyncedWatchers;
-            return !parked;
         }
     }
 
     /**
-     * Returns the number of queued messages, which callers can use to apply backpressure to new
-     * requests.
+     * Returns whether so many responses to earlier requests are queued that the caller must not
+     * make further requests until the consumer has taken some.
      */
-    public int backlog() {
+    public boolean isBacklogged() {
         synchronized (queueLock) {
-            return queue.size();
+            return controlBytes >= MAX_CONTROL_BYTES
+                    || (controlBytes > 0 && !hub.memory.hasRoomForControl());
         }
     }
 
@@ -177,15 +188,26 @@ public final class WatchStream implements AutoCloseable {
     }
 
     /** Queues events, unless the queue is full. The caller must hold the hub's lock. */
-    boolean offer(WatchMessage.Events message, EventHistory.Node node) {
+    boolean offer(PendingEvents message) {
         synchronized (queueLock) {
             if (queuedBytes >= MAX_QUEUE_BYTES) return false;
-            queue.add(message);
-            queuedEventCount += message.events().size();
-            queuedBytes += MESSAGE_OVERHEAD_BYTES;
-            if (lastQueuedRevision != node.revision) queuedBytes += node.bytes;
-            lastQueuedRevision = node.revision;
+            enqueue(message);
             return true;
+        }
+    }
+
+    /** Queues events, regardless of the size limit. The caller must hold the hub's lock. */
+    void enqueue(PendingEvents message) {
+        hub.onQueued(message);
+        synchronized (queueLock) {
+            // Watchers that receive the same revision usually share its events.
+            boolean shared = queuedBytes > 0 && message.lastRevision == lastQueuedRevision;
+            message.queuedBytes =
+                    WatchMemory.MESSAGE_BYTES
+                            + (shared || message.events == null ? 0 : message.eventBytes);
+            lastQueuedRevision = message.lastRevision;
+            queuedBytes += message.queuedBytes;
+            add(message);
         }
     }
 
@@ -193,44 +215,121 @@ public final class WatchStream implements AutoCloseable {
      * Queues a control message, regardless of the size limit. The caller must hold the hub's lock.
      */
     void enqueueControl(WatchMessage message) {
+        long bytes = closed ? 0 : WatchMemory.MESSAGE_BYTES;
+        // The message may outlive its watcher.
+        if (message instanceof WatchMessage.Created created) bytes += created.query().keyBytes();
+        hub.memory.addControl(bytes);
         synchronized (queueLock) {
-            queue.add(message);
+            controlBytes += bytes;
+            add(new Control(message, bytes));
         }
     }
 
+    private void add(Queued message) {
+        if (parked) markActive();
+        queue.add(message);
+    }
+
     /**
-     * Records that a watcher became unsynced. The caller must hold the hub's lock.
-     *
-     * @return the value to pass to {@link #canReadHistory}
+     * Ends the turn of the unsynced watchers, and removes the first message. The caller must hold
+     * the hub's lock.
      */
-    long onUnsynced() {
+    @Nullable Queued dequeueAfterHistory() {
         synchronized (queueLock) {
-            hasUnsyncedWatchers = true;
-            return drainCount;
+            messagesBeforeHistory = queue.size();
+            return dequeue();
         }
     }
 
-    /** Records that no watcher is unsynced. The caller must hold the hub's lock. */
-    void onAllSynced() {
-        synchronized (queueLock) {
-            hasUnsyncedWatchers = false;
+    private @Nullable Queued dequeue() {
+        Queued message = queue.poll();
+        if (message != null) onRemoved(message);
+        if (messagesBeforeHistory > 0) messagesBeforeHistory--;
+        return message;
+    }
+
+    private void onRemoved(Queued message) {
+        switch (message) {
+            case Control control -> {
+                controlBytes -= control.bytes();
+                hub.memory.removeControl(control.bytes());
+            }
+            case PendingEvents events -> {
+                queuedBytes -= events.queuedBytes;
+                hub.onDequeued(events);
+            }
         }
     }
 
     /**
-     * Returns whether the consumer has drained all messages that were queued before a watcher
-     * became unsynced. Until then, events from the history would overtake them.
-     *
-     * @param unsyncedAt the result of {@link #onUnsynced}
+     * Removes all queued events, and the progress notifications that may cover them. The caller
+     * must hold the hub's lock, and rewind the watchers before releasing it.
      */
-    boolean canReadHistory(long unsyncedAt) {
+    List<PendingEvents> evictQueuedEvents(boolean allProgress) {
+        List<PendingEvents> evicted = new ArrayList<>();
         synchronized (queueLock) {
-            return drainCount > unsyncedAt;
+            for (Iterator<Queued> messages = queue.iterator(); messages.hasNext(); ) {
+                Queued message = messages.next();
+                if (message instanceof PendingEvents events) evicted.add(events);
+                boolean evict =
+                        !(message instanceof Control control)
+                                || (control.message() instanceof WatchMessage.Progress
+                                        && (allProgress || !evicted.isEmpty()));
+                if (evict) {
+                    messages.remove();
+                    onRemoved(message);
+                }
+            }
+            // Keeps the consumer from parking before the watchers are rewound.
+            if (!evicted.isEmpty()) hasUnsyncedWatchers = true;
+        }
+        return evicted;
+    }
+
+    void evictPage() {
+        EventCursor current = cursor;
+        if (current != null) current.evictPage();
+    }
+
+    /** Returns the approximate size of the events that can be evicted. */
+    long evictableBytes() {
+        EventCursor current = cursor;
+        synchronized (queueLock) {
+            return queuedBytes + (current == null ? 0 : current.pageBytes());
+        }
+    }
+
+    /** Closes the cursor of the previous message, and sets that of the next. */
+    void setCursor(@Nullable EventCursor next) {
+        EventCursor previous = cursor;
+        if (previous == null && next == null) return;
+        cursor = next;
+        if (previous != null) previous.close();
+        if (next != null && closed) next.close();
+    }
+
+    void markActive() {
+        if (!active) active = true;
+    }
+
+    /** Returns whether the stream has been active since the previous call. */
+    boolean clearActive() {
+        boolean wasActive = active;
+        active = false;
+        return wasActive;
+    }
+
+    /** Publishes a change of {@link #unsyncedWatchers}. The caller must hold the hub's lock. */
+    void onUnsyncedWatchersChanged() {
+        synchronized (queueLock) {
+            // The consumer first delivers what is already queued.
+            if (!hasUnsyncedWatchers) messagesBeforeHistory = Math.max(1, queue.size());
+            hasUnsyncedWatchers = !unsyncedWatchers.isEmpty();
         }
     }
 
     /**
-     * Marks the consumer as active, and returns whether it was parked. If so, the caller must wake
+     * Marks the consumer as running, and returns whether it was parked. If so, the caller must wake
      * it while holding no lock.
      */
     boolean clearParked() {
@@ -259,9 +358,10 @@ public final class WatchStream implements AutoCloseable {
         closed = true;
         unsyncedWatchers.clear();
         watchers.clear();
+        EventCursor current = cursor;
+        if (current != null) current.close();
         synchronized (queueLock) {
-            hub.onDequeued(queuedEventCount);
-            queuedEventCount = 0;
+            queue.forEach(this::onRemoved);
             queue.clear();
             hasUnsyncedWatchers = false;
         }

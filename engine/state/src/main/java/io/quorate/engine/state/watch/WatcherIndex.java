@@ -206,6 +206,7 @@ final class WatcherIndex {
             watchers[watcher.slot] = last;
             last.slot = watcher.slot;
             watchers[size] = null;
+            if (size < watchers.length / 4) watchers = Arrays.copyOf(watchers, watchers.length / 2);
         }
 
         void forEach(Consumer<Watcher> visitor) {

@@ -2,6 +2,8 @@ package io.quorate.engine.state.watch;
 
 import static io.quorate.engine.state.Requests.bytes;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.KeyValue;
@@ -12,7 +14,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** A watch stream for tests that formats its messages as short strings. */
-final class WatchClient implements AutoCloseable {
+public final class WatchClient implements AutoCloseable {
     final WatchStream stream;
     private int wakeups;
 
@@ -37,8 +39,20 @@ final class WatchClient implements AutoCloseable {
 
     List<WatchMessage> drain() {
         List<WatchMessage> messages = new ArrayList<>();
-        for (WatchMessage m = stream.next(); m != null; m = stream.next()) messages.add(m);
+        for (WatchMessage m = stream.next(); m != null; m = stream.next()) {
+            messages.add(load(m));
+        }
         return messages;
+    }
+
+    /** Reads all events of a large message, and returns other messages unchanged. */
+    public static WatchMessage load(WatchMessage message) {
+        if (!(message instanceof WatchMessage.LargeEvents large)) return message;
+        EventCursor cursor = large.events();
+        List<WatchEvent> events = new ArrayList<>();
+        for (WatchEvent event; (event = cursor.peek()) != null; cursor.advance()) events.add(event);
+        assertEquals(cursor.count(), events.size());
+        return new WatchMessage.Events(large.watchId(), large.revision(), events, large.query());
     }
 
     /**
@@ -62,6 +76,7 @@ final class WatchClient implements AutoCloseable {
                             + events.events().stream()
                                     .map(event -> format(event, events.prevKv()))
                                     .collect(Collectors.joining(", "));
+            case WatchMessage.LargeEvents large -> format(load(large));
             case WatchMessage.Progress(var id, var revision) -> "progress " + id + " @" + revision;
             case WatchMessage.Canceled(var id, var revision) -> "canceled " + id + " @" + revision;
             case WatchMessage.Compacted(var id, var revision) -> "compacted " + id + " " + revision;

@@ -8,6 +8,7 @@ import static io.quorate.engine.state.Requests.txn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.checker.WatchValidator;
 import io.quorate.engine.checker.WatchValidator.Change;
 import io.quorate.engine.checker.WatchValidator.Compacted;
@@ -23,12 +24,14 @@ import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.TestBackend;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -68,6 +71,7 @@ class WatchLoadTest {
 
     private TestBackend backend;
     private StateStore store;
+    private MemoryBudget memory;
 
     /** All commands, starting at index 1, for replay after a crash. */
     private final List<Command> log = new ArrayList<>();
@@ -132,12 +136,17 @@ class WatchLoadTest {
         }
         assertTrue(sessionCount >= 2 * READERS, "too few watches were re-created");
         assertEquals(0, state.watches().pendingEventCount());
+        assertEquals(0, memory.responses().usedBytes());
+        assertEquals(0, memory.connections().usedBytes());
+        assertEquals(0, state.pins().count());
         state.close();
         store.close();
     }
 
     private StateMachine openStateMachine(Random random) {
-        StateOptions options = new StateOptions(random.nextInt(5000), random.nextInt(5000));
+        // The smallest budgets leave room for only a few events, so that evictions are frequent.
+        memory = MemoryBudget.ofHeap(200_000L << random.nextInt(10));
+        StateOptions options = new StateOptions(random.nextInt(5000), random.nextInt(5000), memory);
         return StateMachine.open(
                 store, options, task -> Thread.ofVirtual().name("dispatch").start(task));
     }
@@ -380,6 +389,15 @@ class WatchLoadTest {
                             events.events().stream().map(this::toObservedEvent).toList();
                     responses.add(new Events(events.revision(), observed));
                     nextRevision = observed.getLast().revision() + 1;
+                }
+                case WatchMessage.LargeEvents large -> {
+                    try {
+                        onMessage(WatchClient.load(large));
+                    } catch (EtcdException | StorageException interrupted) {
+                        // The writer crashed, or compacted what an evicted page had. Like a client
+                        // whose stream is reset, discard the message and reconnect.
+                        sessionEnded = true;
+                    }
                 }
                 case WatchMessage.Progress(var id, var revision) -> {
                     responses.add(new Progress(revision));

@@ -165,7 +165,7 @@ class WatchTest {
         long lastRevision = 1;
         for (WatchMessage message : messages.subList(1, messages.size())) {
             List<WatchEvent> events = ((WatchMessage.Events) message).events();
-            assertTrue(events.size() <= 2 * HistoryReader.MAX_REVISIONS);
+            assertTrue(events.size() <= 2 * HistoryBatch.MAX_REVISIONS);
             assertEquals(0, events.size() % 2, "a revision was split");
             for (int i = 0; i < events.size(); i += 2) {
                 assertEquals(++lastRevision, events.get(i).revision());

@@ -8,6 +8,8 @@ import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -87,6 +89,13 @@ final class WatchWorkload {
                         workload.notifyLeaseWorkloadIfDelete(event);
                     }
                     workload.checkRevision(machine, revision, text.toString());
+                }
+                case WatchMessage.LargeEvents(var id, var revision, var cursor, var query) -> {
+                    List<WatchEvent> events = new ArrayList<>();
+                    for (WatchEvent event; (event = cursor.peek()) != null; cursor.advance()) {
+                        events.add(event);
+                    }
+                    handle(new WatchMessage.Events(id, revision, events, query));
                 }
                 case WatchMessage.Compacted(long id, long compactRevision) -> {
                     if (compactRevision <= machine.lastWatchedRevision + 1) {

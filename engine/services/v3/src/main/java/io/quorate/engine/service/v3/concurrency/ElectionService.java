@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.election.CampaignRequest;
 import io.quorate.api.proto.election.CampaignResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
@@ -18,8 +19,10 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
@@ -27,7 +30,8 @@ import io.quorate.engine.state.watch.WatchStream;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 
 /**
  * The Election service. The leader is the head of a {@link LockQueue}, and its proclaimed value is
@@ -56,7 +60,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                     LockQueue.Entry entry =
                             lockQueue.join(
                                     ZeroCopyBytes.of(request.getName()), request.getLease(), value);
-                    if (!Arrays.equals(entry.value(), value)) {
+                    if (!entry.hasRequestedValue()) {
                         updateCandidateValue(entry, value);
                     }
                     if (!entry.isFirst()) {
@@ -194,6 +198,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
      * the queue again.
      */
     private final class LeaderObserver implements Runnable {
+        /** Small values are sent even if the pool is full. */
+        private static final int MAX_UNCONDITIONAL_BYTES = 1024;
+
+        private final MemoryPool memory = node.memory().connections();
         private final byte[] prefix;
         private final ServerCallStreamObserver<LeaderResponse> observer;
         private final CancellableWait wakeup = new CancellableWait();
@@ -220,55 +228,95 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         }
 
         private void observeNextLeader() {
-            RangeResult result = lockQueue.readHead(prefix);
-            if (!result.kvs().isEmpty()) {
-                KeyValue leader = result.kvs().getFirst();
-                send(result.revision(), leader);
-                streamProclaimedValues(leader.key(), result.revision() + 1);
-                return;
+            Leader leader = sendCurrentLeader();
+            if (leader.key().length == 0) {
+                leader = sendFirstCandidate(leader.revision() + 1);
             }
-            byte[] end = LockQueue.prefixEnd(prefix);
-            WatchMessage.Events events =
-                    awaitFirstEvents(
-                            new WatchQuery(
-                                    prefix,
-                                    end,
-                                    result.revision() + 1,
-                                    false,
-                                    true,
-                                    false,
-                                    false,
-                                    false));
-            if (events != null) {
-                KeyValue leader = events.events().getFirst().decodedKeyValue();
-                send(leader.modRevision(), leader);
-                streamProclaimedValues(leader.key(), leader.modRevision() + 1);
+            if (leader != null) {
+                streamProclaimedValues(leader.key(), leader.revision() + 1);
             }
         }
 
         /**
-         * Waits for the first events of a watch. Returns null if its start revision is compacted.
+         * The last leader that was sent. It has no value, because the observer keeps it for long.
+         *
+         * @param key empty if there was no leader at the revision
          */
-        private WatchMessage.@Nullable Events awaitFirstEvents(WatchQuery query) {
-            try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
-                stream.create(0, query);
-                WatchMessage message = awaitNextMessage(stream);
-                return message instanceof WatchMessage.Events events ? events : null;
+        private record Leader(byte[] key, long revision) {}
+
+        private Leader sendCurrentLeader() {
+            awaitReady();
+            RangeResult result = lockQueue.readHead(prefix);
+            if (result.kvs().isEmpty()) {
+                return new Leader(new byte[0], result.revision());
             }
+            KeyValue leader = result.kvs().getFirst();
+            send(result.revision(), leader);
+            return new Leader(leader.key(), result.revision());
+        }
+
+        /** Waits for a candidate and sends it. Returns null if the start revision is compacted. */
+        private @Nullable Leader sendFirstCandidate(long startRevision) {
+            byte[] end = LockQueue.prefixEnd(prefix);
+            KeyValue leader;
+            try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
+                stream.create(0, new WatchQuery(prefix, end, startRevision, false, true, false, false, false));
+                switch (awaitNextMessage(stream)) {
+                    case WatchMessage.Events message -> leader = message.events().getFirst().decodedKeyValue();
+                    case WatchMessage.LargeEvents message ->
+                            leader = Objects.requireNonNull(message.events().peek()).decodedKeyValue();
+                    default -> {
+                        return null;
+                    }
+                }
+            }
+            send(leader.modRevision(), leader);
+            return new Leader(leader.key(), leader.modRevision());
         }
 
         /** Streams a leader's proclaimed values until its key is deleted. */
         private void streamProclaimedValues(byte[] key, long startRevision) {
             try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
                 stream.create(0, WatchQuery.key(key, startRevision));
-                while (awaitNextMessage(stream) instanceof WatchMessage.Events events) {
-                    for (WatchEvent event : events.events()) {
-                        if (event.isDelete()) {
-                            return;
-                        }
-                        send(events.revision(), event.decodedKeyValue());
-                    }
+                boolean isLeader = true;
+                while (isLeader) {
+                    isLeader =
+                            switch (awaitNextMessage(stream)) {
+                                case WatchMessage.Events message -> sendValues(message.revision(), message.events());
+                                case WatchMessage.LargeEvents message -> sendValues(message.revision(), message.events());
+                                default -> false;
+                            };
                 }
+            }
+        }
+
+        /** Sends the values before the first deletion, and returns false if there is one. */
+        private boolean sendValues(long revision, List<WatchEvent> events) {
+            long bytes = events.stream().mapToLong(WatchEvent::bytes).sum();
+            reserve(bytes);
+            try {
+                for (WatchEvent event : events) {
+                    if (event.isDelete()) {
+                        return false;
+                    }
+                    awaitReady();
+                    observer.onNext(leader(revision, event.decodedKeyValue()));
+                }
+                return true;
+            } finally {
+                memory.release(bytes);
+            }
+        }
+
+        private boolean sendValues(long revision, EventCursor events) {
+            while (true) {
+                awaitReady();
+                WatchEvent event = events.peek();
+                if (event == null || event.isDelete()) {
+                    return event == null;
+                }
+                send(revision, event.decodedKeyValue());
+                events.advance();
             }
         }
 
@@ -284,10 +332,31 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         }
 
         private void send(long revision, KeyValue kv) {
+            // The value may be held twice: in its event and in the response.
+            long bytes = 2L * (kv.key().length + kv.value().length);
+            reserve(bytes);
+            try {
+                awaitReady();
+                observer.onNext(leader(revision, kv));
+            } finally {
+                memory.release(bytes);
+            }
+        }
+
+        /** Charges what the observer holds while it waits for its client. */
+        private void reserve(long bytes) {
+            if (bytes <= MAX_UNCONDITIONAL_BYTES) {
+                memory.forceAcquire(bytes);
+            } else if (!memory.tryAcquire(bytes)) {
+                memory.recordRejection();
+                throw EtcdError.OVERLOADED.exception();
+            }
+        }
+
+        private void awaitReady() {
             while (!observer.isReady()) {
                 wakeup.await();
             }
-            observer.onNext(leader(revision, kv));
         }
     }
 }

@@ -18,6 +18,8 @@ import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -53,8 +55,7 @@ public final class LockQueue {
      * @param createRevision distinguishes the key from a later one with the same name
      * @param revision the store revision at which the caller joined
      * @param isFirst whether the entry was at the head at that revision
-     * @param value the value of the key, which an earlier request with the same lease may have
-     *     written
+     * @param hasRequestedValue false if an earlier request with the same lease wrote another value
      */
     record Entry(
             byte[] keyPrefix,
@@ -63,7 +64,7 @@ public final class LockQueue {
             long createRevision,
             long revision,
             boolean isFirst,
-            byte[] value) {}
+            boolean hasRequestedValue) {}
 
     /** Thrown when an entry no longer exists, because its lease ended or its key was deleted. */
     static final class EntryLostException extends RuntimeException {
@@ -104,7 +105,7 @@ public final class LockQueue {
                 ownKey.createRevision(),
                 result.revision(),
                 isFirst,
-                ownKey.value());
+                Arrays.equals(ownKey.value(), value));
     }
 
     private long grantSessionLease() {
@@ -123,6 +124,21 @@ public final class LockQueue {
      */
     long awaitHead(Entry entry, CancellableWait wakeup) {
         while (true) {
+            Position position = readPosition(entry);
+            if (position.predecessorKey() == null) {
+                return position.revision();
+            }
+            awaitAnyDeletion(
+                    List.of(position.predecessorKey(), entry.entryKey),
+                    position.revision() + 1,
+                    wakeup);
+        }
+    }
+
+    /** An entry's place in the queue. It has no values, because waiters keep it for long. */
+    private record Position(long revision, byte @Nullable [] predecessorKey) {}
+
+    private Position readPosition(Entry entry) {
             node.readBarrier().join();
             Command.Txn query = positionQuery(entry);
             Caller caller = authenticator.currentCaller();
@@ -134,14 +150,8 @@ public final class LockQueue {
                 throw new EntryLostException();
             }
             List<KeyValue> predecessors = rangeResult(result, 1).kvs();
-            if (predecessors.isEmpty()) {
-                return result.revision();
-            }
-            awaitAnyDeletion(
-                    List.of(predecessors.getFirst().key(), entry.entryKey),
-                    result.revision() + 1,
-                    wakeup);
-        }
+        return new Position(
+                result.revision(), predecessors.isEmpty() ? null : predecessors.getFirst().key());
     }
 
     private static Command.Txn positionQuery(Entry entry) {
@@ -182,9 +192,11 @@ public final class LockQueue {
     static boolean queueMayHaveChanged(WatchMessage message) {
         return switch (message) {
             case WatchMessage.Events events -> true;
+            case WatchMessage.LargeEvents events -> true;
             // The events are lost, but the keys can be read again.
             case WatchMessage.Compacted compacted -> true;
             case WatchMessage.Closed closed -> throw EtcdError.STOPPED.exception();
+            case WatchMessage.Rejected rejected when rejected.reason().equals(EtcdError.OVERLOADED.message()) -> throw EtcdError.OVERLOADED.exception();
             case WatchMessage.Rejected rejected ->
                     throw new IllegalStateException("watch was rejected: " + rejected.reason());
             case WatchMessage.Created created -> false;
@@ -310,7 +322,7 @@ public final class LockQueue {
     }
 
     /**
-     * Responds to a call, reporting errors other than {@code INTERNAL} and {@code CANCELLED} with
+     * Responds to a call, reporting errors other than overload, {@code INTERNAL} and {@code CANCELLED} with
      * code {@code UNKNOWN} and their original message. This matches etcd, where the Lock and
      * Election services are clients of the KV and Lease services and do not preserve the status
      * code.
@@ -330,6 +342,9 @@ public final class LockQueue {
 
     static Status toStatus(RuntimeException failure) {
         Status status = GrpcStatuses.status(failure);
+        if (status.equals(GrpcStatuses.status(EtcdError.OVERLOADED))) {
+ return status;
+}
         return switch (status.getCode()) {
             case INTERNAL, CANCELLED -> status;
             default -> Status.UNKNOWN.withDescription(status.getDescription());

@@ -13,6 +13,7 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuditContext;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
@@ -20,9 +21,9 @@ import io.quorate.engine.state.watch.WatchStream;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ScheduledFuture;
 
 /**
@@ -30,20 +31,18 @@ import java.util.concurrent.ScheduledFuture;
  *
  * <p>gRPC callbacks handle requests and never block. All sending happens in {@link #send}, which
  * runs serially on its own thread while there are messages and the client is ready. Messages for a
- * slow client stay in the stream, which bounds them. Messages that are available together are
+ * slow client stay in the stream, which bounds them. A large message is sent under flow control
+ * as a {@link StreamedWatchResponse}. Messages that are available together are
  * flushed together ({@link SendBatch}).
  *
  * <p>As in etcd, a client that half-closes still receives events. The call ends when the client
  * cancels it, the connection closes or the server stops.
  */
 final class WatchCall extends ServerCall.Listener<WatchRequest> {
-    /** The number of queued responses at which the call stops reading requests. */
-    private static final int MAX_BACKLOG = 1000;
-
     private static final byte[] MIN_KEY = {0};
 
     private final WatchService service;
-    private final ServerCall<WatchRequest, DirectWatchResponse> call;
+    private final ServerCall<WatchRequest, EncodedWatchResponse> call;
     private final WatchStream stream;
     private final CoalescingTask sendTask;
 
@@ -62,16 +61,17 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
      * Watches that requested progress notifications. The value is true if nothing was sent since
      * the last tick.
      */
-    private final Map<Long, Boolean> idleByWatchId = new HashMap<>();
+    private final Map<Long, Boolean> idleByWatchId = new TreeMap<>();
 
     WatchCall(
             WatchService service,
             WatchHub watches,
-            ServerCall<WatchRequest, DirectWatchResponse> call) {
+            ServerCall<WatchRequest, EncodedWatchResponse> call) {
         this.service = service;
         this.call = call;
         this.sendTask = new CoalescingTask(service.sendExecutor(), this::send);
         this.stream = watches.open(sendTask::schedule);
+        service.onCallStarted();
         call.request(1);
     }
 
@@ -88,7 +88,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                 // As in etcd, ignore request types that this release does not know.
             }
         }
-        if (stream.backlog() < MAX_BACKLOG) {
+        if (!stream.isBacklogged()) {
             call.request(1);
         } else {
             readsPaused = true;
@@ -184,7 +184,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         SendBatch.run(this::sendPending);
         if (closeStatus != null) {
             finish();
-        } else if (readsPaused && stream.backlog() < MAX_BACKLOG) {
+        } else if (readsPaused && !stream.isBacklogged()) {
             readsPaused = false;
             call.request(1);
         }
@@ -192,7 +192,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     private void sendPending() {
         try {
-            if (progressDue && call.isReady()) {
+            if (progressDue && call.isReady() && !stream.isBacklogged()) {
                 progressDue = false;
                 requestProgressForIdleWatches();
             }
@@ -211,6 +211,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private void finish() {
         finished = true;
         stream.close();
+        service.onCallFinished();
         if (progressTimer != null) {
             progressTimer.cancel(false);
         }
@@ -261,6 +262,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             case WatchMessage.Progress(var id, var revision) ->
                     sendControl(revision, WatchResponse.newBuilder().setWatchId(id), startNanos);
             case WatchMessage.Events events -> sendEvents(events, startNanos);
+            case WatchMessage.LargeEvents events -> sendEvents(events, startNanos);
             case WatchMessage.Closed closed -> requestClose(GrpcStatuses.status(EtcdError.STOPPED));
         }
     }
@@ -271,24 +273,43 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     private void sendEvents(WatchMessage.Events message, long startNanos) {
-        WatchResponse head =
-                WatchResponse.newBuilder()
-                        .setHeader(service.responses.header(message.revision()))
-                        .setWatchId(message.watchId())
-                        .build();
-        var response = new DirectWatchResponse(head, false, message.events(), message.prevKv());
-        if (message.query().fragment()) {
-            response.splitIntoFragments(service.maxFragmentBytes).forEach(this::sendResponse);
-        } else {
-            sendResponse(response);
-        }
-        idleByWatchId.computeIfPresent(message.watchId(), (id, wasIdle) -> false);
-        long nanos = System.nanoTime() - startNanos;
-        service.sendMetrics.eventsLatency.observeNanos(nanos);
-        service.sendMetrics.perEventLatency.observeNanos(nanos / message.events().size());
+        sendResponse(
+                new DirectWatchResponse(head(message.watchId(), message.revision()), message.events()));
+        onEventsSent(message.watchId(), message.events().size(), startNanos);
     }
 
-    private void sendResponse(DirectWatchResponse response) {
+    private void sendEvents(WatchMessage.LargeEvents message, long startNanos) {
+        WatchResponse head = head(message.watchId(), message.revision());
+        long maxBytes = message.query().fragment() ? service.maxFragmentBytes : Long.MAX_VALUE;
+        try (EventCursor events = message.events()) {
+            StreamedWatchResponse response;
+            do {
+                response = StreamedWatchResponse.next(head, events, maxBytes);
+                sendResponse(response);
+                if (response.available() > 0) {
+                    // The call was closed or reset. No later message may follow the lost events.
+                    requestClose(Status.UNAVAILABLE.withDescription("a watch response was not sent"));
+                }
+            } while (response.isFragment() && closeStatus == null);
+            onEventsSent(message.watchId(), events.count(), startNanos);
+        }
+    }
+
+    private WatchResponse head(long watchId, long revision) {
+        return WatchResponse.newBuilder()
+                .setHeader(service.responses.header(revision))
+                .setWatchId(watchId)
+                .build();
+    }
+
+    private void onEventsSent(long watchId, int eventCount, long startNanos) {
+        idleByWatchId.computeIfPresent(watchId, (id, wasIdle) -> false);
+        long nanos = System.nanoTime() - startNanos;
+        service.sendMetrics.eventsLatency.observeNanos(nanos);
+        service.sendMetrics.perEventLatency.observeNanos(nanos / eventCount);
+    }
+
+    private void sendResponse(EncodedWatchResponse response) {
         if (!headersSent) {
             headersSent = true;
             call.sendHeaders(new Metadata());

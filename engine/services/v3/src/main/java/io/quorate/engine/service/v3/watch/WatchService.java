@@ -16,8 +16,11 @@ import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.state.watch.WatchHub;
 
+import org.jspecify.annotations.Nullable;
+
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -28,7 +31,7 @@ import java.util.random.RandomGenerator;
 /**
  * The Watch service. Holds the state shared by all {@link WatchCall}s. It does not extend the
  * generated base class, because responses are encoded without message objects; see {@link
- * DirectWatchResponse}.
+ * EncodedWatchResponse}.
  */
 public final class WatchService implements BindableService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
@@ -45,6 +48,11 @@ public final class WatchService implements BindableService {
     private final RandomGenerator random;
     private final long progressIntervalNanos;
     private final ThreadFactory threadFactory = Thread.ofVirtual().name("watch-", 0).factory();
+
+    /** Guarded by this, as is {@link #evictionTimer}. */
+    private int callCount;
+
+    private @Nullable ScheduledFuture<?> evictionTimer;
 
     public WatchService(
             Node node,
@@ -83,16 +91,29 @@ public final class WatchService implements BindableService {
     @Override
     public ServerServiceDefinition bindService() {
         MethodDescriptor<WatchRequest, WatchResponse> generatedMethod = WatchGrpc.getWatchMethod();
-        MethodDescriptor<WatchRequest, DirectWatchResponse> method =
+        MethodDescriptor<WatchRequest, EncodedWatchResponse> method =
                 generatedMethod.toBuilder(
                                 generatedMethod.getRequestMarshaller(),
-                                new DirectWatchResponse.Marshaller())
+                                new EncodedWatchResponse.Marshaller())
                         .build();
         ServiceDescriptor service =
                 ServiceDescriptor.newBuilder(WatchGrpc.SERVICE_NAME).addMethod(method).build();
         return ServerServiceDefinition.builder(service)
                 .addMethod(method, (call, headers) -> new WatchCall(this, watches, call))
                 .build();
+    }
+
+    /** Starts the timer that frees the memory of stalled calls, which runs while there are calls. */
+    synchronized void onCallStarted() {
+        if (callCount++ == 0) {
+            evictionTimer = timer.scheduleWithFixedDelay(watches::evictIfContended, 1, 1, TimeUnit.SECONDS);
+        }
+    }
+
+    synchronized void onCallFinished() {
+        if (--callCount == 0) {
+            Objects.requireNonNull(evictionTimer).cancel(false);
+        }
     }
 
     /** Returns the executor for sending. A thread exists only while there is something to send. */

@@ -340,6 +340,29 @@ class WatchServiceTest {
     }
 
     @Test
+    void largeRevisionArrivesIntactAsOneResponse() {
+        List<String> values = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            // Event boundaries fall at varying offsets in the transport's chunks.
+            values.add(Integer.toString(i).repeat(i % 3 == 0 ? i : 307 * i));
+            server.kv.put(TestRequests.put("k" + (100 + i), values.get(i)));
+        }
+        client.createWatch(rangeRequest("k", "l").setPrevKv(true));
+        client.expect("0 created @101");
+        server.kv.deleteRange(
+                DeleteRangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build());
+        WatchResponse response = client.next();
+        assertFalse(response.getFragment());
+        assertEquals(
+                values,
+                response.getEventsList().stream()
+                        .map(event -> event.getPrevKv().getValue().toStringUtf8())
+                        .toList());
+        putAndAssertRevision("k", "1", 103);
+        client.expect("0 @103: PUT k=1 103");
+    }
+
+    @Test
     @Tag("WA-33")
     @Tag("T7")
     void slowClientLosesNoEventsAndDoesNotBlockOthers() {
