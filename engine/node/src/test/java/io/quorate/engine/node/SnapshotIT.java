@@ -459,6 +459,11 @@ final class SnapshotIT {
                 for (WatchEvent event : events.events()) {
                     revisionsByWatch.get((int) events.watchId() - 1).add(event.revision());
                 }
+            } else if (message instanceof WatchMessage.LargeEvents large) {
+                var cursor = large.events();
+                for (WatchEvent event; (event = cursor.peek()) != null; cursor.advance()) {
+                    revisionsByWatch.get((int) large.watchId() - 1).add(event.revision());
+                }
             }
         }
         return revisionsByWatch;

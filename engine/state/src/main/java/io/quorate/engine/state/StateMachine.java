@@ -129,7 +129,15 @@ public final class StateMachine implements AutoCloseable {
         this.compatibilityMode = CompatibilityMode.load(components.meta());
         publish(store.applied());
         pins.advance(compactRevision());
-        this.watches = new WatchHub(store, history, () -> snapshot, seqLock, pins, options.memory(), dispatcher);
+        this.watches =
+                new WatchHub(
+                        store,
+                        history,
+                        () -> snapshot,
+                        seqLock,
+                        pins,
+                        options.memory(),
+                        dispatcher);
     }
 
     /**

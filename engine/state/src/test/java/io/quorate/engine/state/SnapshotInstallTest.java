@@ -18,6 +18,7 @@ import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.watch.WatchClient;
 import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
@@ -205,21 +206,32 @@ class SnapshotInstallTest {
             throws InterruptedException, TimeoutException {
         // Revision 1 is the empty store.
         long nextRevision = 2;
-        createWatch(stream, nextRevision);
+        long watchId = createWatch(stream, nextRevision);
         while (true) {
             WatchMessage message = stream.next();
+            try {
+                message = WatchClient.load(message);
+            } catch (EtcdException compacted) {
+                // An install has revoked the message's pin. Resume the watch, as a client would.
+                assertEquals(EtcdError.COMPACTED, compacted.error());
+                stream.cancel(watchId);
+                watchId = createWatch(stream, nextRevision);
+                continue;
+            }
             if (message == null) {
                 if (finished) return null;
                 if (!available.tryAcquire(1, TimeUnit.MINUTES)) {
                     throw new TimeoutException("no watch message arrived");
                 }
-            } else if (message instanceof WatchMessage.Compacted(long id, long compactRevision)) {
+            } else if (message instanceof WatchMessage.Compacted(long id, long compactRevision)
+                    && id == watchId) {
                 assertTrue(
                         compactRevision >= nextRevision,
                         "compacted to " + compactRevision + " before " + nextRevision);
                 nextRevision = compactRevision;
-                createWatch(stream, nextRevision);
-            } else if (message instanceof WatchMessage.Events events) {
+                watchId = createWatch(stream, nextRevision);
+            } else if (message instanceof WatchMessage.Events events
+                    && events.watchId() == watchId) {
                 for (int i = 0; i < events.events().size(); i++) {
                     WatchEvent event = events.events().get(i);
                     if (i % KEY_COUNT == 0) assertEquals(nextRevision, event.revision());
@@ -230,8 +242,8 @@ class SnapshotInstallTest {
         }
     }
 
-    private static void createWatch(WatchStream stream, long startRevision) {
-        stream.create(
+    private static long createWatch(WatchStream stream, long startRevision) {
+        return stream.create(
                 0,
                 new WatchQuery(
                         bytes("k"), bytes("l"), startRevision, false, false, true, false, false));

@@ -131,7 +131,8 @@ final class KvTokenStore implements TokenStore {
                         message != null;
                         message = stream.next()) {
                     // After a rejection, wait for the timeout, or the client would poll at once.
-                    if (!(message instanceof WatchMessage.Created || message instanceof WatchMessage.Rejected)) return;
+                    if (!(message instanceof WatchMessage.Created
+                            || message instanceof WatchMessage.Rejected)) return;
                 }
             } while (signals.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
         } catch (InterruptedException e) {

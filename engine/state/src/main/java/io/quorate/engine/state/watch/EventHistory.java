@@ -63,7 +63,7 @@ public final class EventHistory {
         while (bytes > maxCommittedBytes
                 && oldest.next != null
                 && (oldest.revision < retainAfterRevision
- || bytes - maxCommittedBytes > MAX_RETAINED_BYTES)) {
+                        || bytes - maxCommittedBytes > MAX_RETAINED_BYTES)) {
             Node evictedNode = oldest;
             oldest = Objects.requireNonNull(evictedNode.next);
             bytes -= oldest.bytes;
@@ -73,8 +73,8 @@ public final class EventHistory {
 
     /**
      * Prevents the revisions after {@code revision} from being trimmed, until the next call or
-     * until they exceed {@link #MAX_RETAINED_BYTES}. Pass {@link Long#MAX_VALUE} to lift the restriction.
-     * May be called from any thread, but there is only one such restriction at a time.
+     * until they exceed {@link #MAX_RETAINED_BYTES}. Pass {@link Long#MAX_VALUE} to lift the
+     * restriction. May be called from any thread, but there is only one such restriction at a time.
      */
     synchronized void retainAfter(long revision) {
         retainAfterRevision = revision;

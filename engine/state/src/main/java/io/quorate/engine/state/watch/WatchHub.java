@@ -36,8 +36,8 @@ import java.util.function.Supplier;
  * streams, and wakes the consumers.
  *
  * <p>A watcher is unsynced if it starts at a past revision or its stream's queue was full. The
- * dispatcher ignores it. Instead, its consumer reads the missed events with a {@link
- * HistoryBatch}, and marks the watcher as synced once it has caught up.
+ * dispatcher ignores it. Instead, its consumer reads the missed events with a {@link HistoryBatch},
+ * and marks the watcher as synced once it has caught up.
  *
  * <p>All streams share one memory limit; see {@link WatchMemory}. Above it, the hub evicts the
  * undelivered events of the slowest streams, and rewinds their watchers, which become unsynced. No
@@ -158,9 +158,9 @@ public final class WatchHub implements AutoCloseable {
                 streams.add(stream);
                 this.streamCount = streams.size();
             } else {
- stream.markClosed();
- stream.enqueueControl(new WatchMessage.Closed());
-}
+                stream.markClosed();
+                stream.enqueueControl(new WatchMessage.Closed());
+            }
         } finally {
             lock.unlock();
         }
@@ -472,8 +472,7 @@ public final class WatchHub implements AutoCloseable {
         lock.lock();
         try {
             if (stream.isClosed()) return;
-            stream.enqueueControl(
-                    new WatchMessage.Rejected(reader.revision(), reason));
+            stream.enqueueControl(new WatchMessage.Rejected(reader.revision(), reason));
         } finally {
             lock.unlock();
         }
@@ -487,8 +486,7 @@ public final class WatchHub implements AutoCloseable {
             rejectionReason = EtcdError.OVERLOADED.message();
         }
         if (rejectionReason != null) {
-            stream.enqueueControl(
-                    new WatchMessage.Rejected(reader.revision(), rejectionReason));
+            stream.enqueueControl(new WatchMessage.Rejected(reader.revision(), rejectionReason));
             return WatchStream.ALL_WATCHES;
         }
         long id = watchId == 0 ? stream.nextFreeId() : watchId;
@@ -549,8 +547,7 @@ public final class WatchHub implements AutoCloseable {
             Watcher watcher = stream.watchers.remove(watchId);
             if (watcher == null) return false;
             end(watcher);
-            stream.enqueueControl(
-                    new WatchMessage.Canceled(watchId, reader.revision()));
+            stream.enqueueControl(new WatchMessage.Canceled(watchId, reader.revision()));
         } finally {
             lock.unlock();
         }
@@ -654,7 +651,8 @@ public final class WatchHub implements AutoCloseable {
         List<WatchEvent> events = smallEvents(pending);
         if (events != null) {
             deliveredEvents.add(pending.count);
-            return new WatchMessage.Events(watcher.id, pending.storeRevision, events, watcher.query);
+            return new WatchMessage.Events(
+                    watcher.id, pending.storeRevision, events, watcher.query);
         }
         EventCursor cursor = new EventCursor(this, pending);
         pending.events = null;
@@ -668,7 +666,8 @@ public final class WatchHub implements AutoCloseable {
         }
         evictIfOverLimit(watcher.stream);
         deliveredEvents.add(pending.count);
-        return new WatchMessage.LargeEvents(watcher.id, pending.storeRevision, cursor, watcher.query);
+        return new WatchMessage.LargeEvents(
+                watcher.id, pending.storeRevision, cursor, watcher.query);
     }
 
     private void putBack(PendingEvents pending) {
@@ -690,7 +689,8 @@ public final class WatchHub implements AutoCloseable {
         if (!query.prevKv()) return events;
         while (true) {
             long compactRevision = reader.compactRevision();
-            List<WatchEvent> loaded = seqLock.read(() -> withPrevious(events, query, compactRevision));
+            List<WatchEvent> loaded =
+                    seqLock.read(() -> withPrevious(events, query, compactRevision));
             if (compactRevision != reader.compactRevision()) continue;
             return loaded.isEmpty() ? null : loaded;
         }
@@ -764,13 +764,16 @@ public final class WatchHub implements AutoCloseable {
 
     private void enqueue(HistoryBatch batch, List<Watcher> watchers) {
         for (PendingEvents message : batch.messages) {
-            if (message.watcher.state == Watcher.State.UNSYNCED) message.watcher.stream.enqueue(message);
+            if (message.watcher.state == Watcher.State.UNSYNCED) {
+                message.watcher.stream.enqueue(message);
+            }
         }
         for (Watcher watcher : batch.compactedWatchers) {
             if (watcher.state != Watcher.State.UNSYNCED) continue;
             end(watcher);
             watcher.stream.watchers.remove(watcher.id);
-            watcher.stream.enqueueControl(new WatchMessage.Compacted(watcher.id, batch.compactRevision));
+            watcher.stream.enqueueControl(
+                    new WatchMessage.Compacted(watcher.id, batch.compactRevision));
         }
         for (Watcher watcher : watchers) {
             if (watcher.state != Watcher.State.UNSYNCED) continue;

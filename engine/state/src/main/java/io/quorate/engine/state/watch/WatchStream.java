@@ -16,9 +16,10 @@ import java.util.TreeMap;
  * A set of watches that share one ordered sequence of messages for a single consumer.
  *
  * <p>The consumer calls {@link #next} until it returns null, and then waits for the stream's
- * callback. Events are buffered in a bounded queue. When the queue is full, or its events are evicted, the watchers become
- * unsynced and later catch up from the history, at the consumer's pace. A slow consumer therefore
- * uses bounded memory, blocks no other thread, and misses events only if they are compacted.
+ * callback. Events are buffered in a bounded queue. When the queue is full, or its events are
+ * evicted, the watchers become unsynced and later catch up from the history, at the consumer's
+ * pace. A slow consumer therefore uses bounded memory, blocks no other thread, and misses events
+ * only if they are compacted.
  *
  * <p>Calls to {@link #next} must be serialized. All other methods are thread-safe.
  */

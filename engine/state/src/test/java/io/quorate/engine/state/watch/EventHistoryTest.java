@@ -48,7 +48,9 @@ class EventHistoryTest {
     @Test
     void retentionIsBounded() {
         history.retainAfter(0);
-        for (long revision = 1; revision <= 100_000; revision++) history.append(revision, List.of());
+        for (long revision = 1; revision <= 100_000; revision++) {
+            history.append(revision, List.of());
+        }
         history.onCommitted();
         long retainedRevisions = history.newest().revision - history.oldest().revision;
         assertEquals(EventHistory.MAX_RETAINED_BYTES / history.newest().bytes, retainedRevisions);

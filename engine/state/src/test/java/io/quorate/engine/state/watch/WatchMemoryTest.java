@@ -43,7 +43,9 @@ class WatchMemoryTest {
     private final WatchHub hub;
 
     WatchMemoryTest() {
-        fixture.state = StateMachine.open(fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
+        fixture.state =
+                StateMachine.open(
+                        fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
         hub = fixture.state.watches();
     }
 
@@ -68,7 +70,9 @@ class WatchMemoryTest {
             assertInstanceOf(WatchMessage.Events.class, fast.stream.next());
         }
         for (int i = 0; i < 20; i++) {
-            assertEquals(LongStream.iterate(2 + i, r -> r + 20).limit(20).boxed().toList(), revisions(clients.get(i)));
+            assertEquals(
+                    LongStream.iterate(2 + i, r -> r + 20).limit(20).boxed().toList(),
+                    revisions(clients.get(i)));
         }
     }
 
@@ -204,7 +208,17 @@ class WatchMemoryTest {
     private WatchClient watchPrefix(String prefix, long startRevision, boolean prevKv) {
         WatchClient client = new WatchClient(fixture.state);
         clients.add(client);
-        client.stream.create(0, new WatchQuery(bytes(prefix), bytes(prefix + "~"), startRevision, false, false, prevKv, false, false));
+        client.stream.create(
+                0,
+                new WatchQuery(
+                        bytes(prefix),
+                        bytes(prefix + "~"),
+                        startRevision,
+                        false,
+                        false,
+                        prevKv,
+                        false,
+                        false));
         assertInstanceOf(WatchMessage.Created.class, client.stream.next());
         return client;
     }

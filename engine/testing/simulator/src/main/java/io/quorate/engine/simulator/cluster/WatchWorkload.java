@@ -9,8 +9,8 @@ import io.quorate.engine.state.watch.WatchStream;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**

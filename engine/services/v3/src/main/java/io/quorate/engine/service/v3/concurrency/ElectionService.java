@@ -260,11 +260,17 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             byte[] end = LockQueue.prefixEnd(prefix);
             KeyValue leader;
             try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
-                stream.create(0, new WatchQuery(prefix, end, startRevision, false, true, false, false, false));
+                stream.create(
+                        0,
+                        new WatchQuery(
+                                prefix, end, startRevision, false, true, false, false, false));
                 switch (awaitNextMessage(stream)) {
-                    case WatchMessage.Events message -> leader = message.events().getFirst().decodedKeyValue();
+                    case WatchMessage.Events message ->
+                            leader = message.events().getFirst().decodedKeyValue();
                     case WatchMessage.LargeEvents message ->
-                            leader = Objects.requireNonNull(message.events().peek()).decodedKeyValue();
+                            leader =
+                                    Objects.requireNonNull(message.events().peek())
+                                            .decodedKeyValue();
                     default -> {
                         return null;
                     }
@@ -282,8 +288,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 while (isLeader) {
                     isLeader =
                             switch (awaitNextMessage(stream)) {
-                                case WatchMessage.Events message -> sendValues(message.revision(), message.events());
-                                case WatchMessage.LargeEvents message -> sendValues(message.revision(), message.events());
+                                case WatchMessage.Events message ->
+                                        sendValues(message.revision(), message.events());
+                                case WatchMessage.LargeEvents message ->
+                                        sendValues(message.revision(), message.events());
                                 default -> false;
                             };
                 }

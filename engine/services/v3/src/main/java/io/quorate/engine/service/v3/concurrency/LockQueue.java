@@ -139,17 +139,17 @@ public final class LockQueue {
     private record Position(long revision, byte @Nullable [] predecessorKey) {}
 
     private Position readPosition(Entry entry) {
-            node.readBarrier().join();
-            Command.Txn query = positionQuery(entry);
-            Caller caller = authenticator.currentCaller();
-            node.state().requirePermission(caller, query);
-            Result.Txn result = node.state().txn(query);
-            authenticator.authState().requireCurrentRevision(caller);
-            List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
-            if (ownKeys.isEmpty() || ownKeys.getFirst().createRevision() != entry.createRevision) {
-                throw new EntryLostException();
-            }
-            List<KeyValue> predecessors = rangeResult(result, 1).kvs();
+        node.readBarrier().join();
+        Command.Txn query = positionQuery(entry);
+        Caller caller = authenticator.currentCaller();
+        node.state().requirePermission(caller, query);
+        Result.Txn result = node.state().txn(query);
+        authenticator.authState().requireCurrentRevision(caller);
+        List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
+        if (ownKeys.isEmpty() || ownKeys.getFirst().createRevision() != entry.createRevision) {
+            throw new EntryLostException();
+        }
+        List<KeyValue> predecessors = rangeResult(result, 1).kvs();
         return new Position(
                 result.revision(), predecessors.isEmpty() ? null : predecessors.getFirst().key());
     }
@@ -196,7 +196,9 @@ public final class LockQueue {
             // The events are lost, but the keys can be read again.
             case WatchMessage.Compacted compacted -> true;
             case WatchMessage.Closed closed -> throw EtcdError.STOPPED.exception();
-            case WatchMessage.Rejected rejected when rejected.reason().equals(EtcdError.OVERLOADED.message()) -> throw EtcdError.OVERLOADED.exception();
+            case WatchMessage.Rejected rejected
+                    when rejected.reason().equals(EtcdError.OVERLOADED.message()) ->
+                    throw EtcdError.OVERLOADED.exception();
             case WatchMessage.Rejected rejected ->
                     throw new IllegalStateException("watch was rejected: " + rejected.reason());
             case WatchMessage.Created created -> false;
@@ -322,10 +324,10 @@ public final class LockQueue {
     }
 
     /**
-     * Responds to a call, reporting errors other than overload, {@code INTERNAL} and {@code CANCELLED} with
-     * code {@code UNKNOWN} and their original message. This matches etcd, where the Lock and
-     * Election services are clients of the KV and Lease services and do not preserve the status
-     * code.
+     * Responds to a call, reporting errors other than overload, {@code INTERNAL} and {@code
+     * CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd, where the
+     * Lock and Election services are clients of the KV and Lease services and do not preserve the
+     * status code.
      */
     static <RespT> void respondWithUnknownOnError(
             StreamObserver<RespT> observer, Supplier<RespT> handler) {
@@ -343,8 +345,8 @@ public final class LockQueue {
     static Status toStatus(RuntimeException failure) {
         Status status = GrpcStatuses.status(failure);
         if (status.equals(GrpcStatuses.status(EtcdError.OVERLOADED))) {
- return status;
-}
+            return status;
+        }
         return switch (status.getCode()) {
             case INTERNAL, CANCELLED -> status;
             default -> Status.UNKNOWN.withDescription(status.getDescription());

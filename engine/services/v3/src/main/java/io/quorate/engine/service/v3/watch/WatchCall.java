@@ -31,9 +31,9 @@ import java.util.concurrent.ScheduledFuture;
  *
  * <p>gRPC callbacks handle requests and never block. All sending happens in {@link #send}, which
  * runs serially on its own thread while there are messages and the client is ready. Messages for a
- * slow client stay in the stream, which bounds them. A large message is sent under flow control
- * as a {@link StreamedWatchResponse}. Messages that are available together are
- * flushed together ({@link SendBatch}).
+ * slow client stay in the stream, which bounds them. A large message is sent under flow control as
+ * a {@link StreamedWatchResponse}. Messages that are available together are flushed together
+ * ({@link SendBatch}).
  *
  * <p>As in etcd, a client that half-closes still receives events. The call ends when the client
  * cancels it, the connection closes or the server stops.
@@ -274,7 +274,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     private void sendEvents(WatchMessage.Events message, long startNanos) {
         sendResponse(
-                new DirectWatchResponse(head(message.watchId(), message.revision()), message.events()));
+                new DirectWatchResponse(
+                        head(message.watchId(), message.revision()), message.events()));
         onEventsSent(message.watchId(), message.events().size(), startNanos);
     }
 
@@ -288,7 +289,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                 sendResponse(response);
                 if (response.available() > 0) {
                     // The call was closed or reset. No later message may follow the lost events.
-                    requestClose(Status.UNAVAILABLE.withDescription("a watch response was not sent"));
+                    requestClose(
+                            Status.UNAVAILABLE.withDescription("a watch response was not sent"));
                 }
             } while (response.isFragment() && closeStatus == null);
             onEventsSent(message.watchId(), events.count(), startNanos);

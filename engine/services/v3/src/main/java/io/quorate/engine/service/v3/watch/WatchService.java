@@ -103,10 +103,13 @@ public final class WatchService implements BindableService {
                 .build();
     }
 
-    /** Starts the timer that frees the memory of stalled calls, which runs while there are calls. */
+    /**
+     * Starts the timer that frees the memory of stalled calls, which runs while there are calls.
+     */
     synchronized void onCallStarted() {
         if (callCount++ == 0) {
-            evictionTimer = timer.scheduleWithFixedDelay(watches::evictIfContended, 1, 1, TimeUnit.SECONDS);
+            evictionTimer =
+                    timer.scheduleWithFixedDelay(watches::evictIfContended, 1, 1, TimeUnit.SECONDS);
         }
     }
 
