@@ -15,11 +15,13 @@ import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -121,6 +123,29 @@ class BackpressureTest {
             await(reads.getFirst());
             TestCluster.until(() -> memory.raft().usedBytes() == 0);
             await(member.node.readBarrier());
+        }
+    }
+
+    @Test
+    void largeDeleteWaitsForDiskSpaceAndSurvivesAShutdown() {
+        var store = new SimulatedStore();
+        SimulatedStore.SurvivingStorage storage;
+        try (var member = new TestMember(log, store).awaitReady()) {
+            for (int i = 0; i < 20; i++) await(member.put("k" + i + VALUE, ""));
+            store.failCommitsWith(new StorageException.NoSpaceException("full", null));
+            var delete =
+                    member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l"), false));
+            TestCluster.until(() -> !member.node.alarms().isEmpty());
+            assertEquals(20, member.node.state().keyCount());
+
+            member.node.close();
+
+            assertEquals(EtcdError.STOPPED, errorOf(delete));
+            assertFalse(member.failure.isDone());
+            storage = store.copyAfterCrash(log, new Random(1));
+        }
+        try (var member = new TestMember(storage.log(), storage.store()).awaitReady()) {
+            assertEquals(0, member.getAll().count());
         }
     }
 

@@ -32,6 +32,7 @@ import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.engine.state.mvcc.TxnPlan;
+import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.engine.state.watch.EventHistory;
 import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.v2store.V2Command;
@@ -70,7 +71,8 @@ import java.util.function.Function;
  *   <li>Each command is atomic, both for reads and in the store.
  *   <li>A rejected command changes only the applied position.
  *   <li>Applied changes stay in memory until {@link #commit}. After a crash, the caller replays the
- *       log from the store's position.
+ *       log from the store's position. A command with megabytes of changes commits them itself; see
+ *       {@link PartialRevision}.
  *   <li>After a {@link io.quorate.spi.storage.StorageException} from apply, skip or commit, the
  *       caller must stop applying; reads still return the last published state. The exception is a
  *       full disk during a commit, which may be retried.
@@ -106,6 +108,7 @@ public final class StateMachine implements AutoCloseable {
 
     private volatile IndexSnapshot snapshot;
     private volatile CompatibilityMode compatibilityMode;
+    private Runnable spillAction = () -> IoThread.await(commit(StateStore.Durability.LAZY));
 
     /**
      * The latest revision that has been passed to {@link Compactor#committed}, or that will be
@@ -127,6 +130,7 @@ public final class StateMachine implements AutoCloseable {
         this.components = components;
         this.v2Store = v2Store;
         this.compatibilityMode = CompatibilityMode.load(components.meta());
+        components.writer().setCommitAction(this::spill);
         publish(store.applied());
         pins.advance(compactRevision());
         this.watches =
@@ -168,7 +172,7 @@ public final class StateMachine implements AutoCloseable {
      *     the heap
      */
     public static StateMachine open(StateStore store, StateOptions options, Executor dispatcher) {
-        try (ReadView view = HeapGuard.guard(store.view())) {
+        try (ReadView view = HeapGuard.guard(PartialRevision.hide(store.view()))) {
             EventHistory history = new EventHistory(0, options.historyBytes());
             StateComponents components =
                     StateComponents.load(view, store, options, history, new LeaseStore());
@@ -436,6 +440,19 @@ public final class StateMachine implements AutoCloseable {
         return commitFuture;
     }
 
+    /**
+     * Replaces the action with which {@link #apply} commits part of a large command. The action
+     * must call {@link #commit} until it succeeds, or throw. By default a full disk fails the
+     * command with a storage error. Call this before the first command.
+     */
+    public void setSpillAction(Runnable action) {
+        spillAction = action;
+    }
+
+    private void spill() {
+        spillAction.run();
+    }
+
     /** Returns the payload size of the pending batch in bytes. Apply thread only. */
     public long uncommittedBytes() {
         return components.writer().batch().bytes();
@@ -553,7 +570,7 @@ public final class StateMachine implements AutoCloseable {
      * idle cluster, because its revision may be later than the data that was hashed.
      */
     public StoreHash hash() {
-        try (ReadView view = store.view()) {
+        try (ReadView view = view()) {
             return new StoreHash(StoreHasher.hash(view), revision());
         }
     }
@@ -773,7 +790,7 @@ public final class StateMachine implements AutoCloseable {
 
     /** Opens a view of all keyspaces as of the last commit. The caller must close it. */
     public ReadView view() {
-        return store.view();
+        return PartialRevision.hide(store.view());
     }
 
     /** Returns the disk space that the store has allocated, in bytes. */
@@ -820,6 +837,7 @@ public final class StateMachine implements AutoCloseable {
         components.compactor().close();
         try (ReadView view = HeapGuard.guard(store.view())) {
             components = StateComponents.load(view, store, options, history, components.leases());
+            components.writer().setCommitAction(this::spill);
             v2Store.reloadFrom(view);
             if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {
                 putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());

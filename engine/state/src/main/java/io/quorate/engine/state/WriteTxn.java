@@ -20,9 +20,12 @@ import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.TxnPlan;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.engine.state.watch.EventHistory;
 import io.quorate.engine.state.watch.WatchEvent;
+import io.quorate.spi.storage.Cursor;
+import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
 
@@ -36,10 +39,20 @@ import java.util.Objects;
  * The single writer of the MVCC store. It applies each command's changes to the key index, and adds
  * them to the batch of the next commit. A command is fully validated before its first change, so a
  * rejected command has no effect. Confined to the apply thread.
+ *
+ * <p>A small command can change millions of keys. To apply it in bounded memory, its records are
+ * <em>spilled</em>: committed early as a {@link PartialRevision}. Watchers read such a revision
+ * from the store.
  */
 final class WriteTxn {
     /** The heap size of a change without its record: batch operation, cache slot, watch event. */
     private static final int CHANGE_OVERHEAD_BYTES = 256;
+
+    /** The heap size of a command's changes at which they are spilled. */
+    static final long SPILL_BYTES = 4 << 20;
+
+    /** The heap size of the index entries that a range delete collects at a time. */
+    private static final long DELETE_CHUNK_BYTES = 256 << 10;
 
     private final StateStore store;
     private final KeyIndex index;
@@ -57,6 +70,17 @@ final class WriteTxn {
     /** The watch events of the current command. */
     private final List<WatchEvent> events = new ArrayList<>();
 
+    /** The heap size of the changes that the current command has made since its last spill. */
+    private long unspilledBytes;
+
+    private boolean spilled;
+
+    /** Whether the store may still hold a partial revision from before a crash. */
+    private boolean mustRollBack = true;
+
+    @SuppressWarnings("NullAway.Init") // Set before the first command.
+    private Runnable commitAction;
+
     WriteTxn(
             StateStore store,
             KeyIndex index,
@@ -72,6 +96,11 @@ final class WriteTxn {
         this.leases = leases;
         this.revision = revision;
         this.compactRevision = compactRevision;
+    }
+
+    /** Sets the action that commits the batch at the position of the previous command. */
+    void setCommitAction(Runnable commitAction) {
+        this.commitAction = commitAction;
     }
 
     long revision() {
@@ -149,9 +178,12 @@ final class WriteTxn {
      */
     Result.Done apply(Command.LeaseRevoke revoke) {
         if (!leases.exists(revoke.id())) throw EtcdError.LEASE_NOT_FOUND.exception();
-        List<byte[]> keys = leases.keys(revoke.id());
+        for (byte[] key : leases.keys(revoke.id())) {
+            delete(Objects.requireNonNull(KeyIndex.get(index.root(), key)));
+        }
+        // Only records may be spilled, so the lease is deleted afterwards.
+        finishSpilling();
         leases.revoke(revoke.id(), batch);
-        for (byte[] key : keys) delete(Objects.requireNonNull(KeyIndex.get(index.root(), key)));
         endCommand();
         return new Result.Done(revision);
     }
@@ -167,11 +199,58 @@ final class WriteTxn {
     }
 
     private void endCommand() {
+        finishSpilling();
         revision = newRevision();
-        if (nextSubRevision > 0) history.append(revision, List.copyOf(events));
+        if (spilled) {
+            PartialRevision.unmark(batch);
+            history.reset(revision);
+        } else if (nextSubRevision > 0) {
+            history.append(revision, List.copyOf(events));
+        }
+        spilled = false;
+        unspilledBytes = 0;
         nextSubRevision = 0;
         leases.endCommand();
         events.clear();
+    }
+
+    /** Makes room for one more change of the current command. */
+    private void prepareChange() {
+        if (mustRollBack) rollBackPartialRevision();
+        if (unspilledBytes >= SPILL_BYTES) spill();
+    }
+
+    private void spill() {
+        PartialRevision.mark(revision + 1, batch);
+        commitAction.run();
+        events.clear();
+        unspilledBytes = 0;
+        spilled = true;
+    }
+
+    /** Spills the rest of a spilled revision, so that watchers find all of it in the store. */
+    private void finishSpilling() {
+        if (spilled && unspilledBytes > 0) spill();
+    }
+
+    /**
+     * Deletes the records of a command that a crash interrupted. The replay normally writes the
+     * same records again, but the log may have been truncated or filtered by then.
+     */
+    private void rollBackPartialRevision() {
+        mustRollBack = false;
+        try (ReadView view = store.view()) {
+            byte[] firstKey = PartialRevision.firstKey(view);
+            if (firstKey == null) return;
+            try (Cursor cursor = view.cursor(Keyspaces.KEY, firstKey, null, false)) {
+                while (cursor.next()) {
+                    batch.delete(Keyspaces.KEY, cursor.key().clone());
+                    if (uncommittedHeapBytes() >= SPILL_BYTES) commitAction.run();
+                }
+            }
+        }
+        PartialRevision.unmark(batch);
+        commitAction.run();
     }
 
     private RecordReader newRecordReader() {
@@ -220,6 +299,7 @@ final class WriteTxn {
         // TxnPlan.checkPut has verified that the key exists if a flag needs it.
         byte[] value = put.ignoreValue() ? requireNonNull(previousKv).value() : put.value();
         long lease = put.ignoreLease() ? requireNonNull(previousKv).lease() : put.lease();
+        prepareChange();
         index.put(put.key(), newestEntry -> newVersion(put.key(), newestEntry, value, lease));
         return new Result.Put(newRevision(), put.prevKv() ? previousKv : null);
     }
@@ -247,14 +327,39 @@ final class WriteTxn {
 
     private Result.DeleteRange delete(Command.DeleteRange delete, RecordReader records) {
         ReadTxn readTxn = newReadTxn(records);
-        List<IndexEntry> entries = readTxn.current(KeyRange.of(delete.key(), delete.rangeEnd()));
+        KeyRange range = KeyRange.of(delete.key(), delete.rangeEnd());
         List<KeyValue> previousKvs = List.of();
-        if (delete.prevKv()) previousKvs = entries.stream().map(readTxn::load).toList();
-        for (IndexEntry entry : entries) delete(entry);
-        return new Result.DeleteRange(newRevision(), entries.size(), previousKvs);
+        if (delete.prevKv()) {
+            previousKvs = readTxn.current(range).stream().map(readTxn::load).toList();
+        }
+        long count = delete(range);
+        return new Result.DeleteRange(newRevision(), count, previousKvs);
+    }
+
+    /** Deletes the live keys of a range, and returns their number. */
+    private long delete(KeyRange range) {
+        long count = 0;
+        for (KeyRange rest = range; ; ) {
+            // The index cannot be modified during a scan.
+            List<IndexEntry> chunk = new ArrayList<>();
+            long[] chunkBytes = {0};
+            rest.ascend(
+                    index.root(),
+                    newest -> {
+                        if (newest.tombstone()) return true;
+                        chunk.add(newest);
+                        chunkBytes[0] += CHANGE_OVERHEAD_BYTES + newest.key.length;
+                        return chunkBytes[0] < DELETE_CHUNK_BYTES;
+                    });
+            chunk.forEach(this::delete);
+            count += chunk.size();
+            if (range.single() || chunkBytes[0] < DELETE_CHUNK_BYTES) return count;
+            rest = new KeyRange(chunk.getLast().key, range.to(), false);
+        }
     }
 
     private void delete(IndexEntry entry) {
+        prepareChange();
         byte[] record = KeyValueCodec.encodeTombstone(entry.key);
         leases.reassign(entry.key, entry.lease(), 0);
         index.put(
@@ -272,7 +377,8 @@ final class WriteTxn {
     private IndexEntry addVersion(IndexEntry entry) {
         batch.put(Keyspaces.KEY, RevisionKey.of(entry), Objects.requireNonNull(entry.record()));
         cache.add(entry);
-        events.add(WatchEvent.of(entry));
+        if (!spilled) events.add(WatchEvent.of(entry));
+        unspilledBytes += CHANGE_OVERHEAD_BYTES + entry.recordBytes();
         nextSubRevision++;
         return entry;
     }

@@ -43,6 +43,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -59,6 +61,8 @@ import java.util.function.Supplier;
  * nothing more until a commit succeeds.
  */
 public final class ApplyLoop implements EventLoop {
+    private static final long SPILL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateMachine state;
@@ -83,6 +87,7 @@ public final class ApplyLoop implements EventLoop {
     private final List<Completion> completions = new ArrayList<>();
     private volatile LogPosition applied;
     private boolean stopping;
+    private volatile boolean stopRequested;
     private boolean commitDeferred;
     private boolean compacting;
     private long compactionStartNanos;
@@ -144,6 +149,7 @@ public final class ApplyLoop implements EventLoop {
         this.hasFailed = hasFailed;
         this.diskMonitor = diskMonitor;
         this.applied = state.applied();
+        state.setSpillAction(this::spill);
     }
 
     /** Queues entries that are durable in the local log, in index order. Thread-safe. */
@@ -160,6 +166,7 @@ public final class ApplyLoop implements EventLoop {
 
     /** Stops the loop after the work queued so far, and flushes the state store to disk. */
     public void stop() {
+        stopRequested = true;
         mailbox.post(Signal.STOP);
     }
 
@@ -205,6 +212,9 @@ public final class ApplyLoop implements EventLoop {
                 flushOnStop();
             }
             return !isLastIteration;
+        } catch (SpillAbortedException e) {
+            // The next start replays the command.
+            return false;
         } catch (Throwable t) {
             onFailure.accept(t);
             return false;
@@ -310,6 +320,17 @@ public final class ApplyLoop implements EventLoop {
     private void commitIfLarge() {
         if (!commitDeferred && state.uncommittedHeapBytes() > maxUncommittedBytes) {
             commitDeferred = !checkpointer.commitLazily(state);
+        }
+    }
+
+    /**
+     * Commits part of a large command. The command can neither be suspended nor kept in memory, so
+     * this waits while the disk is full.
+     */
+    private void spill() {
+        while (!checkpointer.commitLazily(state)) {
+            if (stopRequested) throw new SpillAbortedException();
+            LockSupport.parkNanos(SPILL_RETRY_NANOS);
         }
     }
 
@@ -485,6 +506,11 @@ public final class ApplyLoop implements EventLoop {
         } else {
             proposals.complete(completion.proposal, requireNonNull(completion.result));
         }
+    }
+
+    /** Signals that the member stopped while a large command was waiting for disk space. */
+    private static final class SpillAbortedException extends RuntimeException {
+        private static final long serialVersionUID = 1;
     }
 
     /** A message in the mailbox. */

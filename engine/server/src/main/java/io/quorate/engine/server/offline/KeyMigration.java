@@ -8,6 +8,7 @@ import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyRecords;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.engine.v2store.V2Node;
 import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Result;
@@ -221,7 +222,7 @@ public final class KeyMigration {
      * bucket, which is ordered by revision.
      */
     private static void rewriteState(StateStore state, List<KeyValue> puts) {
-        try (ReadView view = state.view();
+        try (ReadView view = PartialRevision.hide(state.view());
                 SnapshotInstaller installer = state.beginInstall(view.applied())) {
             for (Keyspace keyspace : Keyspaces.ALL) {
                 try (Cursor cursor = view.cursor(keyspace, null, null, false)) {

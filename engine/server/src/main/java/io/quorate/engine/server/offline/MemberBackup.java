@@ -11,6 +11,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Keyspace;
@@ -131,7 +132,7 @@ public final class MemberBackup {
     }
 
     private void copy(StateStore from, StateStore to) {
-        try (ReadView view = from.view();
+        try (ReadView view = PartialRevision.hide(from.view());
                 SnapshotInstaller installer = to.beginInstall(view.applied())) {
             for (Keyspace keyspace : Keyspaces.ALL) {
                 boolean included = request.withV3 || V2_KEYSPACES.contains(keyspace);

@@ -113,9 +113,10 @@ enum InjectedBug {
                     + "        }\n"),
     USERS_NOT_RELOADED_WITH_A_SNAPSHOT(
             "state/src/main/java/io/quorate/engine/state/StateMachine.java",
-            "            components = StateComponents.load(view, store, options, history);\n",
+            "            components = StateComponents.load(view, store, options, history,"
+                    + " components.leases());\n",
             """
-            var loaded = StateComponents.load(view, store, options, history);
+            var loaded = StateComponents.load(view, store, options, history, components.leases());
             components = new StateComponents(
                     loaded.writer(), loaded.leases(), loaded.compactor(), loaded.membership(),
                     loaded.alarms(), loaded.downgrade(), components.auth(), loaded.meta());
