@@ -39,7 +39,7 @@ const Summary = ({ members, term, revision, compacted, alarms, disk }) => html`
     <//>
     <${Stat} title="Revision" value=${number(revision)}>${compacted > 0 ? `compacted up to ${number(compacted)}` : 'never compacted'}<//>
     <${Stat} title="DB size" value=${size(disk.bytes)}>
-      ${disk.quota > 0 && html`<${Meter} ratio=${disk.bytes / disk.quota} />quota ${size(disk.quota)} · `}${size(disk.free)} free
+      ${disk.quota > 0 && html`<${Meter} ratio=${disk.inUse / disk.quota} />quota ${size(disk.quota)} · `}${size(disk.free)} free
     <//>
   </div>`;
 

@@ -144,6 +144,11 @@ final class MemoryRaftLog implements RaftLog {
     }
 
     @Override
+    public long memoryBytes() {
+        return sizeOnDisk();
+    }
+
+    @Override
     public synchronized void close() {
         closed = true;
         entries.clear();

@@ -85,6 +85,11 @@ final class MemoryStateStore implements StateStore {
     }
 
     @Override
+    public long memoryBytes() {
+        return sizeInUse();
+    }
+
+    @Override
     public void defragment() {
         requireUsable();
     }

@@ -12,8 +12,8 @@ import java.util.List;
  * one would have to fit on the heap. Must be used by one thread that is never interrupted.
  */
 final class BulkLoader {
-    private static final long BATCH_BYTES = 2 << 20;
-    private static final int BATCH_ENTRIES = 5000;
+    private static final long BATCH_BYTES = 512 << 10;
+    private static final int BATCH_ENTRIES = 2000;
 
     private final XodusDatabase database;
     private final List<Entry> batch = new ArrayList<>();

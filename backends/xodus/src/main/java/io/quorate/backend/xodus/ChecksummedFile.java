@@ -14,8 +14,8 @@ import java.util.zip.CRC32C;
 
 /**
  * A Xodus log file with a checksum for each page. While the file grows, the checksums are kept on
- * the heap. Once it is full, they are written after the last page, and are loaded lazily on the
- * first read. Bytes on disk beyond {@link #length()} are stale.
+ * the heap. Once it is full, they are written after the last page and read from there, so that
+ * memory usage does not grow with the data. Bytes on disk beyond {@link #length()} are stale.
  *
  * <p>Appends go to a heap buffer, which {@link #flush} writes to disk, so an append cannot fail.
  * This is necessary because Xodus 2.0.1 cannot recover from a write that fails on a full disk.
@@ -31,7 +31,7 @@ final class ChecksummedFile {
     // Null until the first flush creates the file.
     private volatile FileIo.@Nullable Channel channel;
 
-    /** Updated before {@link #length}. Null for a full file that has not been read yet. */
+    /** Updated before {@link #length}. Null once the checksums are on disk. */
     private volatile int @Nullable [] pageCrcs;
 
     private volatile long length;
@@ -187,6 +187,7 @@ final class ChecksummedFile {
             writeChecksumTable();
             channel.sync(false);
             sealed = true;
+            pageCrcs = null;
         }
         return true;
     }
@@ -259,7 +260,7 @@ final class ChecksummedFile {
     private void readPage(byte[] output, int offset, long position) throws IOException {
         int pageIndex = (int) (position / pageBytes);
         if (position + pageBytes <= length) {
-            int expectedCrc = loadPageCrcs()[pageIndex];
+            int expectedCrc = pageCrc(pageIndex);
             readFully(output, offset, position, pageBytes);
             verifyChecksum(output, offset, pageBytes, expectedCrc, position);
             return;
@@ -267,7 +268,7 @@ final class ChecksummedFile {
         synchronized (this) { // the last, incomplete page
             int count = (int) Math.min(pageBytes, length - position);
             readFully(output, offset, position, count);
-            verifyChecksum(output, offset, count, loadPageCrcs()[pageIndex], position);
+            verifyChecksum(output, offset, count, pageCrc(pageIndex), position);
         }
     }
 
@@ -280,13 +281,18 @@ final class ChecksummedFile {
         }
     }
 
+    /** Returns the checksum of a page. If it is corrupt on disk, the page fails to match it. */
+    private int pageCrc(int pageIndex) throws IOException {
+        int[] crcs = pageCrcs;
+        if (crcs != null) return crcs[pageIndex];
+        byte[] crc = new byte[Integer.BYTES];
+        readFully(crc, 0, fileBytes + (long) Integer.BYTES * pageIndex, crc.length);
+        return ByteBuffer.wrap(crc).getInt();
+    }
+
     private int[] loadPageCrcs() throws IOException {
-        int[] loadedCrcs = pageCrcs;
-        if (loadedCrcs != null) return loadedCrcs;
-        synchronized (this) {
-            if (pageCrcs == null) pageCrcs = readChecksumTable();
-            return pageCrcs;
-        }
+        int[] crcs = pageCrcs;
+        return crcs != null ? crcs : readChecksumTable();
     }
 
     private int[] readChecksumTable() throws IOException {
@@ -304,6 +310,7 @@ final class ChecksummedFile {
 
     /** Reads all pages and verifies their checksums. */
     void verify() throws IOException {
+        loadPageCrcs();
         byte[] page = new byte[pageBytes];
         for (long fileOffset = 0; fileOffset < length; fileOffset += pageBytes) {
             read(page, fileOffset, 0, pageBytes);

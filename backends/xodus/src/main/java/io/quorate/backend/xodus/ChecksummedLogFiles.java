@@ -73,6 +73,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private final ConcurrentLinkedDeque<ChecksummedFile> unflushedFiles =
             new ConcurrentLinkedDeque<>();
     private volatile boolean closing;
+    private volatile Runnable diskFullListener = () -> {};
 
     /** The state of the log between two transactions. */
     private record LogCapture(
@@ -400,7 +401,13 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         } catch (StorageException.NoSpaceException e) {
             // The data stays buffered. If the disk is still full at the next transaction or sync,
             // that operation fails.
+            diskFullListener.run();
         }
+    }
+
+    /** Sets the action to run whenever {@link #tryFlush} finds the disk full. */
+    void setDiskFullListener(Runnable listener) {
+        diskFullListener = listener;
     }
 
     /** Returns the number of buffered bytes. */

@@ -93,15 +93,19 @@ final class ChunkedValues {
 
     /** Returns the length of a value, given its stored form. */
     int length(ByteIterable storedValue) {
-        byte[] bytes = storedValue.getBytesUnsafe();
-        if (bytes[0] == INLINE) return storedValue.getLength() - 1;
-        return ByteBuffer.wrap(bytes, 1, 4).getInt();
+        if (isInline(storedValue)) return storedValue.getLength() - 1;
+        return ByteBuffer.wrap(storedValue.getBytesUnsafe(), 1, 4).getInt();
+    }
+
+    /** Reads only the tag, because the whole value may span many pages. */
+    private static boolean isInline(ByteIterable storedValue) {
+        return storedValue.iterator().next() == INLINE;
     }
 
     /** Deletes the chunks of a value that is being replaced or deleted. */
     void deleteChunks(Transaction transaction, ByteIterable storedValue) {
+        if (isInline(storedValue)) return;
         byte[] bytes = storedValue.getBytesUnsafe();
-        if (bytes[0] == INLINE) return;
         ByteBuffer reference = ByteBuffer.wrap(bytes, 1, REFERENCE_BYTES - 1);
         int length = reference.getInt();
         long blobId = reference.getLong();

@@ -32,9 +32,13 @@ import java.util.function.Supplier;
  * are serialized.
  */
 final class XodusDatabase implements AutoCloseable {
+    /** The interval at which the owner calls {@link #collectGarbage}. */
+    static final int GC_INTERVAL_MILLIS = 1000;
+
     private final FileIo io;
     private final Path directory;
     private final long generation;
+    private final long cacheBytes;
     private final ChecksummedLogFiles files;
     private final EnvironmentImpl environment;
     private final Store dataStore;
@@ -54,6 +58,9 @@ final class XodusDatabase implements AutoCloseable {
         this.generation = generation;
         this.files = files;
         this.environment = environment;
+        cacheBytes = settings.cacheBytes();
+        // On a full disk, the records that garbage collection moves would accumulate on the heap.
+        files.setDiskFullListener(() -> environment.getEnvironmentConfig().setGcEnabled(false));
         Store[] stores = new Store[3];
         runTransaction(transaction -> {
             stores[0] = openStore("data", transaction);
@@ -118,7 +125,7 @@ final class XodusDatabase implements AutoCloseable {
                             (EnvironmentImpl)
                                     Environments.newInstance(
                                             LogConfig.create(files, files),
-                                            config(effectiveSettings)));
+                                            config(effectiveSettings, highAddress > 0)));
             // The log may be longer, because garbage collection may already have started.
             if (files.highAddress() < highAddress) {
                 throw new StorageException.CorruptionException(
@@ -143,7 +150,7 @@ final class XodusDatabase implements AutoCloseable {
                 checkpoint.fileBytes(), checkpoint.pageBytes(), settings.cacheBytes());
     }
 
-    private static EnvironmentConfig config(XodusSettings settings) {
+    private static EnvironmentConfig config(XodusSettings settings, boolean hasData) {
         return new EnvironmentConfig()
                 // Not used, because we supply the files. The default provider would inspect the
                 // file system.
@@ -161,6 +168,11 @@ final class XodusDatabase implements AutoCloseable {
                 .setEnvCloseForcedly(true)
                 .setGcFilesDeletionDelay(0)
                 .setGcStartIn(0)
+                .setGcRunPeriod(GC_INTERVAL_MILLIS)
+                // Clean one file per transaction, which limits memory usage and commit latency.
+                .setGcTransactionTimeout(0)
+                // The saved statistics lack the deletions since the last garbage collection.
+                .setGcUtilizationFromScratch(hasData)
                 .setManagementEnabled(false)
                 .setEnvGatherStatistics(false);
     }
@@ -271,9 +283,25 @@ final class XodusDatabase implements AutoCloseable {
         files.verify();
     }
 
-    /** Requests a background garbage collection in Xodus. */
+    /**
+     * Requests a background garbage collection, unless the disk is full. By itself, Xodus looks for
+     * garbage only when it starts a new file, so it never reclaims space while it is idle. The
+     * collection starts, and its files become garbage, only after earlier transactions have ended.
+     */
     void collectGarbage() {
+        try {
+            files.flush();
+        } catch (StorageException e) {
+            return; // a full disk is retried at the next call; other failures have been reported
+        }
+        EnvironmentConfig config = environment.getEnvironmentConfig();
+        if (!config.isGcEnabled()) config.setGcEnabled(true);
         environment.gc();
+    }
+
+    /** Returns the size of the page cache and the write buffers. */
+    long memoryBytes() {
+        return Math.min(cacheBytes, files.sizeOnDisk()) + files.unflushedBytes();
     }
 
     @Override

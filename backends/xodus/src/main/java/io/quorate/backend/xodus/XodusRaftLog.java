@@ -34,8 +34,6 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  * cannot undo a committed transaction.
  */
 final class XodusRaftLog implements RaftLog {
-    /** Payload limit of one transaction, which is buffered on the heap. */
-    private static final long MAX_GROUP_BYTES = 32L << 20;
 
     /**
      * The number of compacted entries that one transaction deletes. Appends wait for that
@@ -44,6 +42,10 @@ final class XodusRaftLog implements RaftLog {
     private static final long DELETE_BATCH_SIZE = 256;
 
     private final StorageEnv env;
+
+    /** Payload limit of one transaction, which is buffered on the heap. */
+    private final long maxGroupBytes;
+
     private final XodusSettings settings;
     private final AutoCloseable directoryLock;
     private final FailureLatch failureLatch;
@@ -93,6 +95,7 @@ final class XodusRaftLog implements RaftLog {
             FailureLatch failureLatch,
             XodusDatabase database) {
         this.env = env;
+        this.maxGroupBytes = Math.clamp(env.memoryBudgetBytes() / 4, 64L << 10, 32L << 20);
         this.settings = settings;
         this.directoryLock = directoryLock;
         this.failureLatch = failureLatch;
@@ -102,13 +105,14 @@ final class XodusRaftLog implements RaftLog {
 
     /** Opens and recovers the log in a directory, or creates a new one. */
     static XodusRaftLog open(StorageEnv env) {
-        XodusSettings settings = XodusSettings.forLog(env.settings());
+        XodusSettings settings = XodusSettings.forLog(env);
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread openerThread = new IoThread("quorate-log-open");
         try {
             XodusRaftLog log = openerThread.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
+            GcTimer.start(log.writer, log::reclaimSpace);
             return log;
         } finally {
             openerThread.shutdown();
@@ -357,7 +361,7 @@ final class XodusRaftLog implements RaftLog {
         List<Batch> group = new ArrayList<>();
         long bytes = 0;
         synchronized (lock) {
-            while (!queue.isEmpty() && bytes < MAX_GROUP_BYTES) {
+            while (!queue.isEmpty() && bytes < maxGroupBytes) {
                 Batch batch = queue.remove();
                 group.add(batch);
                 if (batch.change instanceof Append append) {
@@ -388,12 +392,16 @@ final class XodusRaftLog implements RaftLog {
         }
         long writtenNanos = System.nanoTime();
         env.observe(StorageEnv.Timing.LOG_WRITE, writtenNanos - startNanos);
+        syncOrReopen();
+        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - writtenNanos);
+    }
+
+    private void syncOrReopen() {
         try {
-            target.sync();
+            database.sync();
         } catch (StorageException.NoSpaceException e) {
             if (!reopenAtLastCheckpoint()) throw e;
         }
-        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - writtenNanos);
     }
 
     private void apply(XodusDatabase target, Transaction transaction, Batch batch) {
@@ -538,6 +546,22 @@ final class XodusRaftLog implements RaftLog {
         }
     }
 
+    /**
+     * Runs periodically on the writer thread, between groups. While appends keep that thread busy,
+     * their syncs delete the garbage-collected files instead.
+     */
+    private void reclaimSpace() {
+        synchronized (lock) {
+            if (closed || failureLatch.hasFailed()) return;
+        }
+        database.collectGarbage();
+        try {
+            if (database.hasGarbage()) syncOrReopen();
+        } catch (StorageException e) {
+            // A full disk is retried at the next run. Any other failure has been reported.
+        }
+    }
+
     // ---- reads ----
 
     @Override
@@ -601,6 +625,14 @@ final class XodusRaftLog implements RaftLog {
             requireUsable();
         }
         return database.sizeOnDisk();
+    }
+
+    @Override
+    public long memoryBytes() {
+        synchronized (lock) {
+            requireUsable();
+        }
+        return database.memoryBytes();
     }
 
     @Override

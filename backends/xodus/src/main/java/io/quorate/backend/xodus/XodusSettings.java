@@ -1,6 +1,7 @@
 package io.quorate.backend.xodus;
 
 import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.StorageEnv;
 
 /**
  * The settings of a Raft log or state store, which are documented in the module's README.
@@ -13,20 +14,33 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
     private static final long KIB = 1 << 10;
     private static final long MIB = 1 << 20;
 
-    static XodusSettings forLog(Settings settings) {
-        return parse(settings, Math.min(16 * MIB, Runtime.getRuntime().maxMemory() / 32));
+    static XodusSettings forLog(StorageEnv env) {
+        return parse(env.settings(), env.memoryBudgetBytes(), 16 * MIB);
     }
 
-    static XodusSettings forState(Settings settings) {
-        return parse(settings, Math.min(128 * MIB, Runtime.getRuntime().maxMemory() / 8));
+    static XodusSettings forState(StorageEnv env) {
+        return parse(env.settings(), env.memoryBudgetBytes(), 128 * MIB);
     }
 
-    private static XodusSettings parse(Settings settings, long defaultCacheBytes) {
-        long fileBytes = settings.getByteSize("file-bytes", 16 * MIB, 64 * KIB, 1024 * MIB);
+    /**
+     * Gives a third of the memory budget to the cache, which exists twice during a snapshot install
+     * or a defragmentation. The budget also limits the file size, because garbage collection holds
+     * the live records of a whole file in memory.
+     */
+    private static XodusSettings parse(
+            Settings settings, long budgetBytes, long maxDefaultCacheBytes) {
+        long defaultCacheBytes = Math.clamp(budgetBytes / 3, 64 * KIB, maxDefaultCacheBytes);
+        long defaultFileBytes = Math.clamp(Long.highestOneBit(budgetBytes / 4), 2 * MIB, 16 * MIB);
+        long fileBytes = settings.getByteSize("file-bytes", defaultFileBytes, 64 * KIB, 1024 * MIB);
         int pageBytes = (int) settings.getByteSize("page-bytes", 4 * KIB, KIB, 64 * KIB);
         long configuredCacheBytes =
                 settings.getByteSize("cache-bytes", defaultCacheBytes, 64 * KIB, 1L << 40);
         settings.rejectUnknown();
+        if (configuredCacheBytes >= Runtime.getRuntime().maxMemory()) {
+            throw new IllegalArgumentException(
+                    "plugin xodus: cache-bytes is %d, but must be less than the heap of %d bytes"
+                            .formatted(configuredCacheBytes, Runtime.getRuntime().maxMemory()));
+        }
         if (!isValidGeometry(fileBytes, pageBytes)) {
             throw new IllegalArgumentException(
                     "plugin xodus: page-bytes must be a power of two and file-bytes a multiple of"

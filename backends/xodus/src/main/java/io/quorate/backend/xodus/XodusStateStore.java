@@ -43,7 +43,6 @@ final class XodusStateStore implements StateStore {
     private final IoThread syncer = new IoThread("quorate-state-sync");
     private final Set<DatabaseRef> databaseRefs = ConcurrentHashMap.newKeySet();
     private final FailureLatch failureLatch;
-    private final AtomicInteger queuedSyncs = new AtomicInteger();
 
     private volatile StateMetadata metadata;
     private volatile LogPosition durableApplied;
@@ -112,13 +111,14 @@ final class XodusStateStore implements StateStore {
 
     /** Opens and recovers the state store in a directory, or creates a new one. */
     static XodusStateStore open(StorageEnv env) {
-        XodusSettings settings = XodusSettings.forState(env.settings());
+        XodusSettings settings = XodusSettings.forState(env);
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread opener = new IoThread("quorate-state-open");
         try {
             XodusStateStore store = opener.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
+            GcTimer.start(store.syncer, store::reclaimSpace);
             return store;
         } finally {
             opener.shutdown();
@@ -190,14 +190,6 @@ final class XodusStateStore implements StateStore {
             newMetadata[0] = stateWriter.finish(position);
         });
         publishMetadata(newMetadata[0]);
-        // Files that Xodus has garbage-collected are deleted only by a sync.
-        if (database.hasGarbage() && queuedSyncs.get() == 0) {
-            queuedSyncs.incrementAndGet();
-            syncer.execute(() -> {
-                queuedSyncs.decrementAndGet();
-                syncQuietly();
-            });
-        }
         return null;
     }
 
@@ -227,6 +219,22 @@ final class XodusStateStore implements StateStore {
         } catch (StorageException e) {
             future.completeExceptionally(e);
         }
+    }
+
+    /** Runs periodically on the sync thread. */
+    private void reclaimSpace() {
+        if (closed || failureLatch.hasFailed()) return;
+        XodusDatabase database = currentDatabase();
+        database.collectGarbage();
+        // An open transaction defers garbage collection.
+        List<ReadSnapshot> unusedSnapshots;
+        synchronized (lock) {
+            unusedSnapshots = List.copyOf(idleSnapshots);
+            idleSnapshots.clear();
+        }
+        for (ReadSnapshot snapshot : unusedSnapshots) snapshot.release().run();
+        // Files that Xodus has garbage-collected are deleted only by a sync.
+        if (database.hasGarbage()) syncQuietly();
     }
 
     private void syncQuietly() {
@@ -387,6 +395,14 @@ final class XodusStateStore implements StateStore {
     public long sizeInUse() {
         requireUsable();
         return metadata.liveBytes();
+    }
+
+    @Override
+    public long memoryBytes() {
+        requireUsable();
+        long sum = 0;
+        for (DatabaseRef ref : databaseRefs) sum += ref.database.memoryBytes();
+        return sum;
     }
 
     /** Copies the live data into a new environment. Blocks commits, but not views. */

@@ -91,8 +91,11 @@ final class RocksStateStore implements StateStore {
 
     static RocksStateStore open(StorageEnv env) {
         Settings settings = env.settings();
-        long cacheBytes = settings.getByteSize("cache-bytes", 64L << 20, 1L << 20, 1L << 40);
-        long memtableBytes = settings.getByteSize("memtable-bytes", 64L << 20, 64L << 10, 4L << 30);
+        // The budget covers the cache, two write buffers, and RocksDB's indexes.
+        long defaultBytes = Math.clamp(env.memoryBudgetBytes() / 4, 1L << 20, 64L << 20);
+        long cacheBytes = settings.getByteSize("cache-bytes", defaultBytes, 1L << 20, 1L << 40);
+        long memtableBytes =
+                settings.getByteSize("memtable-bytes", defaultBytes, 64L << 10, 4L << 30);
         settings.rejectUnknown();
         AutoCloseable lock = DirectoryLock.acquire(env);
         boolean opened = false;

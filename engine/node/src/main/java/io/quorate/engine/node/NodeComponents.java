@@ -1,5 +1,6 @@
 package io.quorate.engine.node;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.apply.ApplyLoop;
@@ -215,11 +216,8 @@ final class NodeComponents {
                         timeout.toNanos(),
                         shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
-        this.quota = new BackendQuota(config.maintenance(), state::sizeOnDisk);
-        long stateShare = config.memory().stateBytes();
-        this.stateMemory = new StateMemoryLimit(stateShare, state::memoryBytes);
-        MemoryMetrics.registerShare(registry, "state", stateShare, state::memoryBytes);
-        MemoryMetrics.registerPools(registry, config.memory());
+        this.quota = new BackendQuota(config.maintenance(), state::quotaBytes);
+        this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
         this.pendingProposals = new PendingProposals(metrics);
@@ -646,5 +644,24 @@ final class NodeComponents {
         public void onFailure(Throwable cause) {
             shutdown.fail(cause);
         }
+    }
+
+    /** Exports the shares of the memory budget, and returns the limit of the state share. */
+    private static StateMemoryLimit registerMemoryShares(
+            NodeConfig config,
+            RaftLog log,
+            StateStore store,
+            StateMachine state,
+            MetricRegistry registry) {
+        MemoryBudget memory = config.memory();
+        LongSupplier stateBytes =
+                () -> state.memoryBytes() + (config.stateInHeap() ? store.sizeOnDisk() : 0);
+        LongSupplier storageBytes =
+                () -> log.memoryBytes() + (config.stateInHeap() ? 0 : store.memoryBytes());
+        MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);
+        MemoryMetrics.registerShare(
+                registry, "storage", memory.storageBytes(), storageBytes::getAsLong);
+        MemoryMetrics.registerPools(registry, memory);
+        return new StateMemoryLimit(memory.stateBytes(), stateBytes);
     }
 }

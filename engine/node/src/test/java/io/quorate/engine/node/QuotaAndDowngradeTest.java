@@ -16,6 +16,8 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.spi.storage.ForwardingStateStore;
+import io.quorate.spi.storage.StateStore;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +34,10 @@ class QuotaAndDowngradeTest {
     private TestMember member = start(QUOTA, log);
 
     private static TestMember start(long quota, SimulatedLog log) {
+        return start(quota, log, new SimulatedStore());
+    }
+
+    private static TestMember start(long quota, SimulatedLog log, StateStore store) {
         var maintenanceConfig =
                 new MaintenanceConfig(
                         quota,
@@ -40,7 +46,7 @@ class QuotaAndDowngradeTest {
                         CompactionThrottle.DEFAULT,
                         Duration.ofMillis(100));
         var config = TestMember.CONFIG.with(maintenanceConfig);
-        return new TestMember(config, log, new SimulatedStore()).awaitReady();
+        return new TestMember(config, log, store).awaitReady();
     }
 
     @AfterEach
@@ -94,6 +100,40 @@ class QuotaAndDowngradeTest {
         assertEquals(EtcdError.NO_SPACE, errorOf(secondPut));
         assertEquals(List.of(localAlarm()), member.node.state().alarms());
         assertNotNull(member.get("b"));
+    }
+
+    @Test
+    void spaceThatTheBackendHasNotReclaimedDoesNotCount() {
+        member.close();
+        StateStore fragmentedStore =
+                new ForwardingStateStore(new SimulatedStore()) {
+                    @Override
+                    public long sizeOnDisk() {
+                        return 2 * QUOTA;
+                    }
+                };
+        member = start(QUOTA, new SimulatedLog(), fragmentedStore);
+        await(member.put("k", "v"));
+        assertEquals(List.of(), member.node.state().alarms());
+    }
+
+    /** The tombstones of the keys are as large as the keys, and survive the compaction. */
+    @Test
+    void runbookRecoversStoreThatIsFilledWithLargeKeys() {
+        String prefix = "k".repeat((int) QUOTA / 4);
+        for (int i = 0; i < 3; i++) await(member.put(prefix + i, ""));
+        assertEquals(EtcdError.NO_SPACE, errorOf(member.put(prefix + 3, "")));
+
+        await(
+                member.node.propose(
+                        new Command.DeleteRange(
+                                TestMember.bytes("k"), TestMember.bytes("l"), false)));
+        await(member.node.propose(new Command.Compact(member.node.state().revision(), false)));
+        member.node.defragment();
+        await(member.node.propose(new Command.ClearAlarm(localAlarm())));
+
+        await(member.put(prefix + 3, ""));
+        assertEquals(List.of(), member.node.state().alarms());
     }
 
     @Test

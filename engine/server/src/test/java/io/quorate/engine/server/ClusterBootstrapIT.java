@@ -11,6 +11,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.MemberUpdateRequest;
@@ -197,6 +198,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                         config.storage(),
                         DataDirectory.inspect(config),
                         plugins,
+                        MemoryBudget.ofMaxHeap(),
                         (timing, nanos) -> {},
                         failure -> {});
         stores.log().initialize(identity);

@@ -804,6 +804,14 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
+     * Returns the bytes that count against the storage quota: the live data, except for the records
+     * that an operator cannot remove by deleting keys and compacting. Thread-safe.
+     */
+    public long quotaBytes() {
+        return Math.max(0, store.sizeInUse() - components.compactor().retainedTombstoneBytes());
+    }
+
+    /**
      * Starts receiving a snapshot; see {@link StateStore#beginInstall}. Any thread may call this if
      * no other installer is open. Pass the installer to {@link #installSnapshot} to complete the
      * install, or close it to abort.

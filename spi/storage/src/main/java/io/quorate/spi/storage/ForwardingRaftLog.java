@@ -87,6 +87,11 @@ public abstract class ForwardingRaftLog implements RaftLog {
     }
 
     @Override
+    public long memoryBytes() {
+        return delegate.memoryBytes();
+    }
+
+    @Override
     public void close() {
         delegate.close();
     }

@@ -67,6 +67,11 @@ public abstract class ForwardingStateStore implements StateStore {
     }
 
     @Override
+    public long memoryBytes() {
+        return delegate.memoryBytes();
+    }
+
+    @Override
     public void close() {
         delegate.close();
     }

@@ -39,6 +39,12 @@ public final class NioFileIo implements FileIo {
 
     private static final int ZERO_SYNC_INTERVAL_BYTES = 1 << 20;
 
+    /**
+     * The limit on one read or write of a heap buffer. The JDK copies it through a direct buffer of
+     * the same size, which it then caches for the lifetime of the thread.
+     */
+    private static final int MAX_HEAP_TRANSFER_BYTES = 256 << 10;
+
     @Override
     public Channel open(Path path, Mode mode) throws IOException {
         try {
@@ -185,7 +191,21 @@ public final class NioFileIo implements FileIo {
 
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
-            return (int) withReadChannel(channel -> channel.read(target, position));
+            int limit = limitTransfer(target);
+            try {
+                return (int) withReadChannel(channel -> channel.read(target, position));
+            } finally {
+                target.limit(limit);
+            }
+        }
+
+        /** Lowers the limit of a large heap buffer, and returns the limit to restore. */
+        private static int limitTransfer(ByteBuffer buffer) {
+            int limit = buffer.limit();
+            if (!buffer.isDirect() && buffer.remaining() > MAX_HEAP_TRANSFER_BYTES) {
+                buffer.limit(buffer.position() + MAX_HEAP_TRANSFER_BYTES);
+            }
+            return limit;
         }
 
         private long withReadChannel(ReadOperation operation) throws IOException {
@@ -228,7 +248,12 @@ public final class NioFileIo implements FileIo {
         public void write(ByteBuffer source, long position) throws IOException {
             try {
                 while (source.hasRemaining()) {
-                    position += requireWriteChannel().write(source, position);
+                    int limit = limitTransfer(source);
+                    try {
+                        position += requireWriteChannel().write(source, position);
+                    } finally {
+                        source.limit(limit);
+                    }
                 }
             } catch (IOException e) {
                 throw translateDiskFull(e);

@@ -151,6 +151,14 @@ public interface RaftLog extends AutoCloseable {
     /** Returns the disk space that the log occupies, in bytes. */
     long sizeOnDisk();
 
+    /**
+     * Returns an estimate of the memory in use, on and off the heap, in bytes; see {@link
+     * StorageEnv#memoryBudgetBytes()}. The default implementation returns 0, for unknown.
+     */
+    default long memoryBytes() {
+        return 0;
+    }
+
     /** Waits for pending appends and releases all resources. Idempotent. */
     @Override
     void close();

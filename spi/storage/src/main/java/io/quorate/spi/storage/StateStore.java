@@ -87,8 +87,18 @@ public interface StateStore extends AutoCloseable {
 
     /**
      * Returns the size of the live data in bytes. This corresponds to etcd's {@code dbSizeInUse}.
+     * The storage quota applies to this size, so it is read for every write and must be cheap.
+     * Backends must reclaim the space of deleted data by themselves, even while they are idle.
      */
     long sizeInUse();
+
+    /**
+     * Returns an estimate of the memory in use, on and off the heap, in bytes; see {@link
+     * StorageEnv#memoryBudgetBytes()}. The default implementation returns 0, for unknown.
+     */
+    default long memoryBytes() {
+        return 0;
+    }
 
     /** Returns unused space to the file system. May block commits, but never views. */
     void defragment();

@@ -30,6 +30,18 @@ public interface StorageEnv {
     Settings settings();
 
     /**
+     * Returns the memory that this log or state store may use, on and off the heap, in bytes.
+     * Backends derive the default sizes of their caches and buffers from it, and stay within it
+     * however much data they hold, also during recovery. Batches that are being written may exceed
+     * it, because the engine limits those.
+     *
+     * <p>The default implementation returns 1/16 of the maximum heap.
+     */
+    default long memoryBudgetBytes() {
+        return Runtime.getRuntime().maxMemory() / 16;
+    }
+
+    /**
      * Returns an executor for background work such as compaction. Tasks may block. Its threads may
      * be interrupted at shutdown, so file writes belong on a dedicated thread such as an {@link
      * IoThread}.

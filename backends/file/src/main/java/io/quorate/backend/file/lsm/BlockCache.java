@@ -16,7 +16,10 @@ import java.util.Map;
  * does end up cached.
  */
 final class BlockCache {
-    private static final int SHARD_COUNT = 16;
+    private static final int MAX_SHARD_COUNT = 16;
+
+    /** A small cache has fewer shards, so that each can hold several large blocks. */
+    private static final int MIN_SHARD_BYTES = 1 << 20;
 
     /**
      * The probation queue gets 1/32 of the capacity. At the default size, that holds the blocks
@@ -25,12 +28,16 @@ final class BlockCache {
     private static final int PROBATION_DIVISOR = 32;
 
     /** Approximate heap overhead of a cached block. */
-    private static final int OVERHEAD_BYTES = 32;
+    private static final int OVERHEAD_BYTES = 96;
 
-    private final Shard[] shards = new Shard[SHARD_COUNT];
+    private final Shard[] shards;
 
     BlockCache(long maxBytes) {
-        for (int i = 0; i < SHARD_COUNT; i++) shards[i] = new Shard(maxBytes / SHARD_COUNT);
+        shards =
+                new Shard
+                        [Integer.highestOneBit(
+                                Math.clamp(maxBytes / MIN_SHARD_BYTES, 1, MAX_SHARD_COUNT))];
+        for (int i = 0; i < shards.length; i++) shards[i] = new Shard(maxBytes / shards.length);
     }
 
     private record Key(long tableId, long offset) {}
@@ -73,6 +80,10 @@ final class BlockCache {
             evict();
         }
 
+        synchronized long usedBytes() {
+            return mainBytes + probationBytes;
+        }
+
         private void evict() {
             while (probationBytes > maxBytes / PROBATION_DIVISOR) {
                 Map.Entry<Key, byte[]> oldestEntry = probationQueue.pollFirstEntry();
@@ -102,8 +113,14 @@ final class BlockCache {
         shardFor(key).put(key, block);
     }
 
+    long usedBytes() {
+        long sum = 0;
+        for (Shard shard : shards) sum += shard.usedBytes();
+        return sum;
+    }
+
     private Shard shardFor(Key key) {
         int hash = key.hashCode() * 0x9E3779B9;
-        return shards[hash >>> 28];
+        return shards[(hash >>> 28) & (shards.length - 1)];
     }
 }

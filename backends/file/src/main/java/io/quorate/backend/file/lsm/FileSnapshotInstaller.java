@@ -19,7 +19,7 @@ import java.util.concurrent.Semaphore;
  * deleted at the next open.
  */
 final class FileSnapshotInstaller implements SnapshotInstaller {
-    private static final int MAX_PENDING_CHUNKS = 8;
+    private static final int MAX_PENDING_CHUNKS = 4;
 
     private final FileStateStore store;
     private final SsTableFiles files;

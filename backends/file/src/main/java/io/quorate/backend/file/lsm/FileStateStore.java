@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
@@ -40,6 +41,7 @@ import java.util.function.LongPredicate;
  * Readers hold no lock during I/O. The lock order is:
  *
  * <ol>
+ *   <li>{@code pickLock}, held to choose SSTables that no other thread is compacting;
  *   <li>{@code commitLock}, held to update or freeze the memtable;
  *   <li>{@code manifestLock}, held to change the SSTable list and write the manifest;
  *   <li>{@code lock}, held to replace {@link #version}, and never during I/O.
@@ -67,6 +69,7 @@ public final class FileStateStore implements StateStore {
     private final IoThread flushThread = new IoThread("quorate-state-flush");
     private final IoThread compactionThread = new IoThread("quorate-lsm-compaction");
 
+    private final ReentrantLock pickLock = new ReentrantLock();
     private final ReentrantLock commitLock = new ReentrantLock();
     private final ReentrantLock manifestLock = new ReentrantLock();
     private final Object lock = new Object();
@@ -74,6 +77,9 @@ public final class FileStateStore implements StateStore {
     private volatile Version version;
     private volatile @Nullable StorageException failure;
     private volatile boolean closed;
+
+    /** The newest SSTable that the compaction thread is reading. Set under {@link #pickLock}. */
+    private volatile @Nullable SsTable newestCompactionInput;
 
     // Writes are guarded by manifestLock.
     private volatile LogPosition durableApplied;
@@ -110,7 +116,7 @@ public final class FileStateStore implements StateStore {
 
     /** Opens and recovers the state store in a directory, or creates a new one. */
     public static FileStateStore open(StorageEnv env) {
-        LsmSettings settings = LsmSettings.of(env.settings());
+        LsmSettings settings = LsmSettings.of(env.settings(), env.memoryBudgetBytes());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread openThread = new IoThread("quorate-state-open");
@@ -138,13 +144,7 @@ public final class FileStateStore implements StateStore {
             Manifest manifest = readOrCreateManifest(io, directory, hasMarker);
             if (!hasMarker) checkFormat(io, directory);
             deleteOrphanedTables(io, directory, manifest);
-            SsTableFiles files =
-                    new SsTableFiles(
-                            io,
-                            directory,
-                            settings.blockBytes(),
-                            new BlockCache(settings.cacheBytes()),
-                            manifest.nextTableId());
+            SsTableFiles files = new SsTableFiles(io, directory, settings, manifest.nextTableId());
             List<SsTable> tables = files.openAll(manifest.tables());
             return new FileStateStore(env, settings, directoryLock, files, manifest, tables);
         } catch (IOException e) {
@@ -219,7 +219,9 @@ public final class FileStateStore implements StateStore {
                 }
                 BatchApplier applier = new BatchApplier(oldVersion);
                 applier.apply(batch);
-                return publishCommit(position, applier, durability);
+                CompletableFuture<Void> future = publishCommit(position, applier, durability);
+                maybeFlushDeletions();
+                return future;
             } catch (StorageException.FatalException | StorageException.CorruptionException e) {
                 throw markFailed(e);
             } finally {
@@ -281,6 +283,33 @@ public final class FileStateStore implements StateStore {
         version = oldVersion.freeze(++lastFrozenSequence);
         scheduleFlush();
         return oldVersion.resources();
+    }
+
+    /**
+     * Flushes the memtable early if its deletions make a compaction worthwhile. A few tombstones
+     * can delete gigabytes without ever filling the memtable.
+     */
+    private void maybeFlushDeletions() {
+        if (!hasUnflushedGarbage(version)) return;
+        VersionResources replacedResources;
+        commitLock.lock();
+        try {
+            synchronized (lock) {
+                if (closed || failure != null || !hasUnflushedGarbage(version)) return;
+                replacedResources = freeze();
+            }
+        } finally {
+            commitLock.unlock();
+        }
+        replacedResources.release();
+    }
+
+    private static boolean hasUnflushedGarbage(Version current) {
+        long tableBytes = current.tableBytes();
+        return current.frozen().isEmpty()
+                && SsTableCompaction.hasExcessGarbage(tableBytes, current.totalLiveBytes())
+                && !SsTableCompaction.hasExcessGarbage(
+                        tableBytes, current.resources().totalTableLiveBytes());
     }
 
     private void scheduleFlush() {
@@ -362,6 +391,8 @@ public final class FileStateStore implements StateStore {
                 request.future.complete(null);
             }
             maybeScheduleCompaction();
+            maybeFlushDeletions();
+            runCompaction(this::compactFlushedTables);
         } catch (StorageException.NoSpaceException e) {
             List<SyncRequest> failedRequests = endFlush(e);
             for (SyncRequest request : failedRequests) request.future.completeExceptionally(e);
@@ -477,19 +508,27 @@ public final class FileStateStore implements StateStore {
     }
 
     private void runCompactions() {
+        boolean compacted = runCompaction(() -> compactOnce(false));
+        synchronized (lock) {
+            compacting = false;
+        }
+        if (!compacted) return; // the next flush retries
+        maybeScheduleCompaction();
+        maybeFlushDeletions();
+    }
+
+    /** Runs a background compaction and handles its errors. Returns whether it made progress. */
+    private boolean runCompaction(BooleanSupplier compaction) {
         try {
-            while (compactOnce(false)) continue;
+            return compaction.getAsBoolean();
         } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
-            return; // the next flush retries; close() waits for this task
+            // The next flush retries; close() waits for this task.
         } catch (StorageException e) {
             markFailed(e);
         } catch (RuntimeException | Error e) {
             markFailed(new StorageException.FatalException("SSTable compaction failed: " + e, e));
-        } finally {
-            synchronized (lock) {
-                compacting = false;
-            }
         }
+        return false;
     }
 
     /**
@@ -497,36 +536,80 @@ public final class FileStateStore implements StateStore {
      * nothing to do.
      */
     private boolean compactOnce(boolean full) {
-        Version baseVersion = acquireVersionIfUsable();
-        if (baseVersion == null) return false;
+        Version baseVersion = null;
         try {
-            List<SsTable> allTables = baseVersion.resources().tables();
-            // Reserve space for pending memtable flushes.
-            long freeBytes = env.io().usableBytes(directory) - baseVersion.memtableFileBytes();
-            List<SsTable> inputs =
-                    full
-                            ? allTables
-                            : pickCompactionInputs(
-                                    baseVersion.resources(),
-                                    bytes -> hasSpaceForCompaction(bytes, freeBytes));
-            if (inputs.isEmpty()) return false;
-            boolean bottommost = inputs.getLast() == allTables.getLast();
+            List<SsTable> inputs;
+            pickLock.lock();
+            try {
+                baseVersion = acquireVersionIfUsable();
+                if (baseVersion == null) return false;
+                inputs =
+                        full
+                                ? baseVersion.resources().tables()
+                                : pickCompactionInputs(
+                                        baseVersion.resources(), spaceCheck(baseVersion));
+                if (inputs.isEmpty()) return false;
+                newestCompactionInput = inputs.getFirst();
+            } finally {
+                pickLock.unlock();
+            }
+            boolean bottommost = inputs.getLast() == baseVersion.resources().tables().getLast();
             if (inputs.size() == 1
                     && !(bottommost && SsTableCompaction.hasTombstones(inputs.getFirst()))) {
                 return false;
             }
-            if (full) requireSpaceForDefragmentation(baseVersion.resources(), freeBytes);
-            List<SsTableCompaction.Layer> layers = new ArrayList<>();
-            for (SsTable table : inputs) layers.add(SsTableCompaction.Layer.of(table));
-            SsTable output =
-                    files.write(writer ->
-                            SsTableCompaction.merge(layers, bottommost, writer, () -> closed));
-            return commitCompaction(inputs, output);
+            if (full) {
+                requireSpaceForDefragmentation(baseVersion.resources(), freeBytes(baseVersion));
+            }
+            return compact(inputs, bottommost);
         } catch (IOException e) {
             throw StorageException.of("cannot compact the SSTables in " + directory, e);
         } finally {
-            baseVersion.resources().release();
+            newestCompactionInput = null;
+            if (baseVersion != null) baseVersion.resources().release();
         }
+    }
+
+    /**
+     * Compacts the SSTables that were flushed during a long compaction, if there are too many. This
+     * runs on the flush thread, so it also applies backpressure to commits. Otherwise small
+     * memtables would leave hundreds of SSTables, and each costs memory and time in every scan.
+     */
+    private boolean compactFlushedTables() {
+        Version baseVersion = null;
+        pickLock.lock();
+        try {
+            SsTable newestInput = newestCompactionInput;
+            if (newestInput == null) return false;
+            baseVersion = acquireVersionIfUsable();
+            if (baseVersion == null) return false;
+            List<SsTable> tables = baseVersion.resources().tables();
+            List<SsTable> inputs =
+                    SsTableCompaction.pickNewest(
+                            tables.subList(0, Math.max(0, tables.indexOf(newestInput))),
+                            settings.maxTables(),
+                            spaceCheck(baseVersion));
+            return !inputs.isEmpty() && compact(inputs, false);
+        } catch (IOException e) {
+            throw StorageException.of("cannot compact the SSTables in " + directory, e);
+        } finally {
+            pickLock.unlock();
+            if (baseVersion != null) baseVersion.resources().release();
+        }
+    }
+
+    private boolean compact(List<SsTable> inputs, boolean bottommost) throws IOException {
+        List<SsTableCompaction.Layer> layers = new ArrayList<>();
+        for (SsTable table : inputs) layers.add(SsTableCompaction.Layer.of(table));
+        SsTable output =
+                files.write(writer ->
+                        SsTableCompaction.merge(layers, bottommost, writer, () -> closed));
+        return commitCompaction(inputs, output);
+    }
+
+    /** Returns the free disk space that pending memtable flushes do not need. */
+    private long freeBytes(Version current) throws IOException {
+        return env.io().usableBytes(directory) - current.memtableFileBytes();
     }
 
     private List<SsTable> pickCompactionInputs(
@@ -535,12 +618,13 @@ public final class FileStateStore implements StateStore {
     }
 
     /**
-     * Returns whether a compaction's output fits on the disk. Flushes continue during a compaction,
-     * so this requires headroom equal to the output size or the memtable size, whichever is
-     * smaller.
+     * Returns a test of whether a compaction's output fits on the disk. Flushes continue during a
+     * compaction, so this requires headroom equal to the output size or the memtable size,
+     * whichever is smaller.
      */
-    private boolean hasSpaceForCompaction(long bytes, long freeBytes) {
-        return bytes + Math.min(bytes, settings.memtableBytes()) <= freeBytes;
+    private LongPredicate spaceCheck(Version current) throws IOException {
+        long freeBytes = freeBytes(current);
+        return bytes -> bytes + Math.min(bytes, settings.memtableBytes()) <= freeBytes;
     }
 
     private void requireSpaceForDefragmentation(VersionResources resources, long freeBytes) {
@@ -660,6 +744,14 @@ public final class FileStateStore implements StateStore {
     @Override
     public long sizeInUse() {
         return currentVersion().totalLiveBytes();
+    }
+
+    @Override
+    public long memoryBytes() {
+        Version current = currentVersion();
+        long sum = current.memoryBytes() + current.frozenMemoryBytes() + files.cachedBytes();
+        for (SsTable table : current.resources().tables()) sum += table.indexMemoryBytes();
+        return sum;
     }
 
     @Override

@@ -9,16 +9,25 @@ import io.quorate.spi.plugin.Settings;
  * @param blockBytes the target size of an SSTable data block
  * @param cacheBytes the capacity of the block cache
  * @param maxTables the number of SSTables above which a compaction starts
+ * @param indexStepBytes the growth of an SSTable's index after which its block size doubles
  */
-record LsmSettings(long memtableBytes, int blockBytes, long cacheBytes, int maxTables) {
-    static LsmSettings of(Settings settings) {
-        long defaultBytes = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+record LsmSettings(
+        long memtableBytes, int blockBytes, long cacheBytes, int maxTables, long indexStepBytes) {
+    /**
+     * Gives half of the memory budget to four memtables and a quarter to the block cache. The rest
+     * is for the indexes of the SSTables and the buffers of their writers.
+     */
+    static LsmSettings of(Settings settings, long budgetBytes) {
+        long defaultMemtableBytes = Math.clamp(budgetBytes / 8, 256L << 10, 64L << 20);
+        long defaultCacheBytes = Math.min(budgetBytes / 4, 64L << 20);
         LsmSettings lsmSettings =
                 new LsmSettings(
-                        settings.getByteSize("memtable-bytes", defaultBytes, 4L << 10, 4L << 30),
+                        settings.getByteSize(
+                                "memtable-bytes", defaultMemtableBytes, 4L << 10, 4L << 30),
                         (int) settings.getByteSize("block-bytes", 16L << 10, 256, 4L << 20),
-                        settings.getByteSize("cache-bytes", defaultBytes, 0, 1L << 40),
-                        (int) settings.getLong("tables-max", 12, 1, 64));
+                        settings.getByteSize("cache-bytes", defaultCacheBytes, 0, 1L << 40),
+                        (int) settings.getLong("tables-max", 12, 1, 64),
+                        Math.max(budgetBytes / 32, 64L << 10));
         settings.rejectUnknown();
         return lsmSettings;
     }

@@ -22,7 +22,10 @@ final class Slab {
     /** Size of the first chunk. Each following chunk doubles in size, up to the maximum. */
     private static final int MIN_CHUNK_BYTES = 16 << 10;
 
-    private static final int MAX_CHUNK_BYTES = 1 << 20;
+    private static final int MAX_CHUNK_BYTES = 128 << 10;
+
+    /** A larger value is allocated separately, so that little space is wasted at a chunk's end. */
+    private static final int MAX_CHUNKED_VALUE_BYTES = MIN_CHUNK_BYTES;
 
     private final AtomicInteger refCount = new AtomicInteger();
 
@@ -30,29 +33,33 @@ final class Slab {
     private @Nullable Arena arena; // allocated lazily
     private MemorySegment chunk = MemorySegment.NULL;
     private int nextChunkBytes = MIN_CHUNK_BYTES;
-    private long chunkUsedBytes;
+    private int chunkUsedBytes;
     private volatile long storedBytes;
 
     /** Stores a value and returns a handle to it. */
     MemTableValue store(byte[] value) {
         if (value.length < MIN_VALUE_BYTES) return new MemTableValue.OnHeap(value);
-        if (arena == null || chunk.byteSize() - chunkUsedBytes < value.length) {
-            addChunk(value.length);
-        }
-        MemorySegment.copy(value, 0, chunk, ValueLayout.JAVA_BYTE, chunkUsedBytes, value.length);
-        MemTableValue offHeapValue =
-                new MemTableValue.OffHeap(chunk, (int) chunkUsedBytes, value.length);
-        chunkUsedBytes += value.length;
         storedBytes += value.length;
-        return offHeapValue;
+        if (value.length > MAX_CHUNKED_VALUE_BYTES) return copy(value, allocate(value.length), 0);
+        if (chunk.byteSize() - chunkUsedBytes < value.length) {
+            chunk = allocate(nextChunkBytes);
+            chunkUsedBytes = 0;
+            nextChunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * nextChunkBytes);
+        }
+        int offset = chunkUsedBytes;
+        chunkUsedBytes += value.length;
+        return copy(value, chunk, offset);
+    }
+
+    private static MemTableValue copy(byte[] value, MemorySegment target, int offset) {
+        MemorySegment.copy(value, 0, target, ValueLayout.JAVA_BYTE, offset, value.length);
+        return new MemTableValue.OffHeap(target, offset, value.length);
     }
 
     @SuppressWarnings("MustBeClosedChecker") // The arena is closed when the slab is released.
-    private void addChunk(int minBytes) {
+    private MemorySegment allocate(int bytes) {
         if (arena == null) arena = Arena.ofShared();
-        chunk = arena.allocate(Math.max(minBytes, nextChunkBytes));
-        chunkUsedBytes = 0;
-        nextChunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * nextChunkBytes);
+        return arena.allocate(bytes);
     }
 
     /** Returns the total size of all stored values, including overwritten ones. */

@@ -33,6 +33,12 @@ final class SsTable {
     /** Size of the fixed part of an index entry: block offset, block length and key length. */
     private static final int INDEX_ENTRY_BYTES = 16;
 
+    /** Approximate heap usage of an index entry, excluding the bytes of its key. */
+    private static final int INDEX_ENTRY_MEMORY_BYTES = 40;
+
+    /** An iterator does not retain a larger overflow block, because a merge has many iterators. */
+    private static final int MAX_RETAINED_OVERFLOW_BYTES = 16 << 10;
+
     private final Path path;
     private final long id;
     private final long bytes;
@@ -41,6 +47,7 @@ final class SsTable {
     private final KeyspaceIndex[] keyspaceIndexes = new KeyspaceIndex[256];
     private long entryCount;
     private long tombstoneCount;
+    private long indexMemoryBytes;
     private final AtomicInteger refCount = new AtomicInteger();
     private volatile boolean obsolete;
 
@@ -100,6 +107,15 @@ final class SsTable {
 
     long bytes() {
         return bytes;
+    }
+
+    long indexMemoryBytes() {
+        return indexMemoryBytes;
+    }
+
+    /** Returns the heap usage of the index entry for a block. */
+    static long indexMemoryBytes(byte[] firstKey) {
+        return (long) INDEX_ENTRY_MEMORY_BYTES + firstKey.length;
     }
 
     long entryCount() {
@@ -258,6 +274,7 @@ final class SsTable {
     }
 
     private void parseIndex(ByteBuffer index) {
+        long memoryBytes = 0;
         while (index.hasRemaining()) {
             requireIndexBytes(index, 2 + Integer.BYTES);
             int keyspace = Byte.toUnsignedInt(index.get());
@@ -273,10 +290,12 @@ final class SsTable {
                 offsets[i] = index.getLong();
                 lengths[i] = index.getInt();
                 firstKeys[i] = readIndexKey(index);
+                memoryBytes += indexMemoryBytes(firstKeys[i]);
             }
             keyspaceIndexes[keyspace] =
                     new KeyspaceIndex(cleared, lastKey, firstKeys, offsets, lengths);
         }
+        indexMemoryBytes = memoryBytes;
     }
 
     private void requireIndexBytes(ByteBuffer index, long count) {
@@ -428,6 +447,7 @@ final class SsTable {
         }
 
         private byte[] readOverflow(long offset, int length) {
+            if (length > MAX_RETAINED_OVERFLOW_BYTES) return bytes(offset, length, fillCache);
             if (overflow == null || offset != overflowOffset || length != overflow.length) {
                 overflow = bytes(offset, length, fillCache);
                 overflowOffset = offset;

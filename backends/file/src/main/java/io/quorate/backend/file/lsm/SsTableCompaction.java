@@ -15,7 +15,7 @@ import java.util.function.LongPredicate;
  */
 final class SsTableCompaction {
     /** Minimum amount of garbage that justifies a full compaction to reclaim space. */
-    private static final long MIN_GARBAGE_BYTES = 64L << 20;
+    private static final long MIN_GARBAGE_BYTES = 8L << 20;
 
     /** Number of bytes that a merge processes between checks for cancellation. */
     private static final int CANCEL_CHECK_INTERVAL_BYTES = 1 << 20;
@@ -61,7 +61,7 @@ final class SsTableCompaction {
 
     /**
      * Selects adjacent SSTables to compact, newest first, or none if no compaction is needed.
-     * Selects all of them if more than half of their total size is garbage.
+     * Selects all of them if more than a third of their total size is garbage.
      *
      * @param hasSpaceFor tests whether there is disk space for an output of the given size, so that
      *     no compaction starts that cannot finish
@@ -70,12 +70,22 @@ final class SsTableCompaction {
             VersionResources resources, int maxTables, LongPredicate hasSpaceFor) {
         List<SsTable> tables = resources.tables();
         long liveBytes = resources.totalTableLiveBytes();
-        long garbageBytes = resources.tableBytes() - liveBytes;
-        boolean isMostlyGarbage =
-                garbageBytes > MIN_GARBAGE_BYTES
-                        && garbageBytes > resources.tableBytes() / 2
-                        && tables.size() > 1;
-        if (isMostlyGarbage && hasSpaceFor.test(liveBytes)) return tables;
+        if (hasExcessGarbage(resources.tableBytes(), liveBytes)
+                && tables.size() > 1
+                && hasSpaceFor.test(liveBytes)) {
+            return tables;
+        }
+        return pickNewest(tables, maxTables, hasSpaceFor);
+    }
+
+    /** Returns whether SSTables have enough garbage to justify rewriting their live entries. */
+    static boolean hasExcessGarbage(long tableBytes, long liveBytes) {
+        return tableBytes - liveBytes > Math.max(MIN_GARBAGE_BYTES, tableBytes / 3);
+    }
+
+    /** Selects the newest SSTables to compact, or none if their number is within the limit. */
+    static List<SsTable> pickNewest(
+            List<SsTable> tables, int maxTables, LongPredicate hasSpaceFor) {
         long[] tableSizes = tables.stream().mapToLong(SsTable::bytes).toArray();
         int count = countTablesToCompact(tableSizes, maxTables);
         return hasSpaceFor.test(Arrays.stream(tableSizes, 0, count).sum())

@@ -21,21 +21,26 @@ import java.util.function.Consumer;
 final class SsTableFiles {
     private final FileIo io;
     private final Path directory;
-    private final int blockBytes;
+    private final LsmSettings settings;
     private final BlockCache cache;
     private final AtomicLong nextId;
 
-    SsTableFiles(FileIo io, Path directory, int blockBytes, BlockCache cache, long nextId) {
+    SsTableFiles(FileIo io, Path directory, LsmSettings settings, long nextId) {
         this.io = io;
         this.directory = directory;
-        this.blockBytes = blockBytes;
-        this.cache = cache;
+        this.settings = settings;
+        this.cache = new BlockCache(settings.cacheBytes());
         this.nextId = new AtomicLong(nextId);
     }
 
     /** Writes the entries of a new SSTable. */
     interface TableContent {
         void writeTo(SsTableWriter writer) throws IOException;
+    }
+
+    /** Returns the size of the block cache. May be called from any thread. */
+    long cachedBytes() {
+        return cache.usedBytes();
     }
 
     List<SsTable> openAll(List<Manifest.TableRef> refs) throws IOException {
@@ -100,7 +105,7 @@ final class SsTableFiles {
         }
 
         SsTableWriter writer(SsTableWriter.Sink sink) {
-            return new SsTableWriter(id, blockBytes, sink);
+            return new SsTableWriter(id, settings.blockBytes(), settings.indexStepBytes(), sink);
         }
 
         @Override

@@ -10,12 +10,13 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Writes an SSTable from sorted entries, one keyspace after another. It buffers only about 1 MiB of
- * data blocks and the first key of each block. The file layout is big-endian:
+ * Writes an SSTable from sorted entries, one keyspace after another. It buffers only a few data
+ * blocks and the first key of each block. The block size doubles as that index grows, so the memory
+ * for the index of a large table is logarithmic in its size. The file layout is big-endian:
  *
  * <pre>
  * blocks  data blocks (see {@link DataBlock}), each with entries of one keyspace. They are written about
- *         1 MiB at a time, after their overflow blocks, so that key-only scans read sequentially.
+ *         256 KiB at a time, after their overflow blocks, so that key-only scans read sequentially.
  * index   per keyspace: id u8, cleared u8, block count u32, last key,
  *         and per block: offset u64, length u32, first key (a key is length u32, bytes);
  *         followed by a CRC32C, computed as for a block
@@ -25,8 +26,11 @@ import java.util.List;
 final class SsTableWriter {
     static final long MAGIC = 0x51754F7261546231L;
     static final int FOOTER_BYTES = 40;
-    private static final int CHUNK_BYTES = 256 << 10;
-    private static final int MAX_PENDING_BLOCK_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 128 << 10;
+    private static final int MAX_PENDING_BLOCK_BYTES = 256 << 10;
+
+    /** The block size stops doubling here, because a point lookup reads a whole block. */
+    private static final int MAX_DOUBLED_BLOCK_BYTES = 256 << 10;
 
     /** Receives the bytes of the file in order. */
     interface Sink {
@@ -34,7 +38,9 @@ final class SsTableWriter {
     }
 
     private final long id;
-    private final int blockBytes;
+    private final long indexStepBytes;
+    private int blockBytes;
+    private long indexBytesSinceDoubling;
 
     /** Smaller than a data block, because reading one value reads its whole overflow block. */
     private final int overflowTargetBytes;
@@ -77,8 +83,9 @@ final class SsTableWriter {
     /** The location of an overflow block. */
     private record OverflowHandle(long offset, int length) {}
 
-    SsTableWriter(long id, int blockBytes, Sink sink) {
+    SsTableWriter(long id, int blockBytes, long indexStepBytes, Sink sink) {
         this.id = id;
+        this.indexStepBytes = indexStepBytes;
         this.blockBytes = blockBytes;
         this.sink = sink;
         overflowTargetBytes = blockBytes / 4;
@@ -251,6 +258,11 @@ final class SsTableWriter {
         blockLength = 0;
         blockEntryCount = 0;
         if (block.length > 16 * blockBytes) block = new byte[blockBytes * 2];
+        indexBytesSinceDoubling += SsTable.indexMemoryBytes(firstKey);
+        if (indexBytesSinceDoubling >= indexStepBytes && blockBytes < MAX_DOUBLED_BLOCK_BYTES) {
+            blockBytes *= 2;
+            indexBytesSinceDoubling = 0;
+        }
     }
 
     private void writePendingBlocks() throws IOException {
@@ -272,7 +284,8 @@ final class SsTableWriter {
         if (needed > Integer.MAX_VALUE - 64) {
             throw new IllegalArgumentException("an entry of " + extraBytes + " bytes is too large");
         }
-        return Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 64, needed * 2));
+        return Arrays.copyOf(
+                bytes, Math.clamp(2L * bytes.length, (int) needed, Integer.MAX_VALUE - 64));
     }
 
     /** Returns the file offset of the next byte. */

@@ -14,6 +14,7 @@ final class VersionResources {
     private final long[] tableLiveBytes;
     private final List<Slab> slabs;
     private final long tableBytes;
+    private final long totalTableLiveBytes;
     private final Consumer<SsTable> onUnreferenced;
     private final AtomicInteger refCount = new AtomicInteger(1);
 
@@ -39,6 +40,7 @@ final class VersionResources {
         }
         for (Slab slab : this.slabs) slab.retain();
         tableBytes = sum;
+        totalTableLiveBytes = Arrays.stream(tableLiveBytes).sum();
     }
 
     /** Returns a new instance with one reference and the same callback. */
@@ -63,7 +65,7 @@ final class VersionResources {
      * Returns the sum of {@link #tableLiveBytes()}, which is the output size of a full compaction.
      */
     long totalTableLiveBytes() {
-        return Arrays.stream(tableLiveBytes).sum();
+        return totalTableLiveBytes;
     }
 
     /** Returns the total size of the SSTable files. Precomputed, because every write needs it. */

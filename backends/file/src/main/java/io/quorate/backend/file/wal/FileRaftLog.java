@@ -54,6 +54,7 @@ public final class FileRaftLog implements RaftLog {
     private final AutoCloseable directoryLock;
     private final SegmentPreallocator preallocator;
     private final long maxCacheBytes;
+    private final int maxGroupBytes;
     private final Thread writerThread;
     private final AppendCompleter completer = new AppendCompleter();
 
@@ -70,12 +71,12 @@ public final class FileRaftLog implements RaftLog {
     // If positive, a RESUME record must first invalidate a failed or torn group.
     private long resumeGroupNumber;
     private WalState logState; // as of the last synced group
-    private @Nullable WalGroup spareGroup = new WalGroup();
+    private @Nullable WalGroup spareGroup;
 
     // The remaining fields are guarded by lock.
     private final Object lock = new Object();
     private final ArrayDeque<WalSegment> segments = new ArrayDeque<>(); // oldest first
-    private WalGroup stagingGroup = new WalGroup(); // the group that the writer takes next
+    private WalGroup stagingGroup; // the group that the writer takes next
     // Batches that did not fit the staging group.
     private final ArrayDeque<WalBatch> backlog = new ArrayDeque<>();
     private long backlogBytes;
@@ -102,6 +103,9 @@ public final class FileRaftLog implements RaftLog {
         this.directory = env.directory();
         this.directoryLock = directoryLock;
         this.maxCacheBytes = settings.cacheBytes();
+        this.maxGroupBytes = settings.groupBytes();
+        stagingGroup = new WalGroup(maxGroupBytes);
+        spareGroup = new WalGroup(maxGroupBytes);
         this.watermark = new WalWatermark(env.io(), directory);
         index = recoveryResult.index();
         identity = recoveryResult.identity();
@@ -134,7 +138,7 @@ public final class FileRaftLog implements RaftLog {
 
     /** Opens and recovers the log in a directory, or creates a new one. */
     public static FileRaftLog open(StorageEnv env) {
-        WalSettings settings = WalSettings.of(env.settings());
+        WalSettings settings = WalSettings.of(env.settings(), env.memoryBudgetBytes());
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         boolean opened = false;
         IoThread openerThread = new IoThread("quorate-log-open");
@@ -479,6 +483,15 @@ public final class FileRaftLog implements RaftLog {
     }
 
     @Override
+    public long memoryBytes() {
+        synchronized (lock) {
+            requireUsable();
+            // The group that is being written has about the same size as the staging group.
+            return index.memoryBytes() + 2L * stagingGroup.capacityBytes();
+        }
+    }
+
+    @Override
     public void close() {
         synchronized (lock) {
             if (closing) return;
@@ -766,6 +779,7 @@ public final class FileRaftLog implements RaftLog {
             durableIndex = logState.lastIndex();
             pendingTruncations -= syncedGroup.truncationCount();
             if (pendingTruncations > 0) applyPendingTruncations();
+            index.evict(durableIndex);
             while (segments.size() > 1 && segments.peek().maxIndex <= logState.baseIndex()) {
                 releasedSegments.add(segments.poll());
             }
@@ -821,7 +835,7 @@ public final class FileRaftLog implements RaftLog {
         List<WalBatch> drainedBatches = new ArrayList<>(inFlightBatches);
         drainedBatches.addAll(pendingBatches());
         stagingGroup.clear();
-        if (spareGroup == null) spareGroup = new WalGroup();
+        if (spareGroup == null) spareGroup = new WalGroup(maxGroupBytes);
         backlog.clear();
         backlogBytes = 0;
         pendingTruncations = 0;

@@ -9,6 +9,12 @@ import java.util.Arrays;
  * of recent entries. An uncached entry takes a little over 20 bytes. Not thread-safe.
  */
 final class LogIndex {
+    /** The size of one element of each array. */
+    private static final int SLOT_BYTES = 24;
+
+    /** The heap usage of a cached entry, excluding its payload. */
+    private static final int CACHED_ENTRY_OVERHEAD_BYTES = 64;
+
     private final long maxCacheBytes;
     private long baseIndex;
     private long baseTerm;
@@ -79,7 +85,7 @@ final class LogIndex {
         terms[slot] = entry.term();
         lengths[slot] = entry.data().length;
         cached[slot] = entry;
-        cachedBytes += entry.data().length;
+        cachedBytes += cachedSize(slot);
         count++;
     }
 
@@ -107,7 +113,7 @@ final class LogIndex {
     void evict(long durableIndex) {
         while (cachedBytes > maxCacheBytes && firstCachedIndex <= durableIndex) {
             int slot = slotOf(firstCachedIndex);
-            if (cached[slot] != null) cachedBytes -= lengths[slot];
+            if (cached[slot] != null) cachedBytes -= cachedSize(slot);
             cached[slot] = null;
             firstCachedIndex++;
         }
@@ -124,7 +130,7 @@ final class LogIndex {
                         Arrays.copyOfRange(segments, from, to),
                         Arrays.copyOfRange(offsets, from, to),
                         Arrays.copyOfRange(cached, from, to));
-        for (int i = from; i < to; i++) if (cached[i] != null) cachedBytes -= lengths[i];
+        for (int i = from; i < to; i++) if (cached[i] != null) cachedBytes -= cachedSize(i);
         Arrays.fill(segments, from, to, null);
         Arrays.fill(cached, from, to, null);
         count = from - firstSlot;
@@ -141,7 +147,7 @@ final class LogIndex {
             segments[slot] = suffix.segments[i];
             offsets[slot] = suffix.offsets[i];
             cached[slot] = suffix.cached[i];
-            if (cached[slot] != null) cachedBytes += lengths[slot];
+            if (cached[slot] != null) cachedBytes += cachedSize(slot);
             count++;
         }
     }
@@ -151,7 +157,7 @@ final class LogIndex {
         long term = term(index);
         int removedCount = (int) (index - baseIndex);
         int to = firstSlot + removedCount;
-        for (int i = firstSlot; i < to; i++) if (cached[i] != null) cachedBytes -= lengths[i];
+        for (int i = firstSlot; i < to; i++) if (cached[i] != null) cachedBytes -= cachedSize(i);
         Arrays.fill(segments, firstSlot, to, null);
         Arrays.fill(cached, firstSlot, to, null);
         firstSlot = to;
@@ -159,6 +165,14 @@ final class LogIndex {
         baseIndex = index;
         baseTerm = term;
         firstCachedIndex = Math.max(firstCachedIndex, index + 1);
+    }
+
+    long memoryBytes() {
+        return (long) terms.length * SLOT_BYTES + cachedBytes;
+    }
+
+    private long cachedSize(int slot) {
+        return (long) lengths[slot] + CACHED_ENTRY_OVERHEAD_BYTES;
     }
 
     private int slotOf(long index) {

@@ -9,7 +9,7 @@ import java.util.List;
 
 /** Reads entries from WAL segments, coalescing adjacent entries into one read. */
 final class WalEntryReader {
-    private static final int MAX_COALESCED_READ_BYTES = 4 << 20;
+    private static final int MAX_COALESCED_READ_BYTES = 256 << 10;
 
     /** Largest gap between two entries that is cheaper to read through than to skip. */
     private static final int MAX_GAP_BYTES = 1 << 10;

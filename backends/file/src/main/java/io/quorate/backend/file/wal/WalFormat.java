@@ -34,6 +34,10 @@ import java.util.zip.CRC32C;
 final class WalFormat {
     static final int HEADER_BYTES = 32;
     static final int ENTRY_PREFIX_BYTES = 16;
+
+    /** The offset in a record from which all bytes are checksummed. */
+    static final int CHECKSUMMED_OFFSET = 8;
+
     private static final int MAX_CONTROL_VALUES = 12;
 
     // Record kinds.
@@ -186,12 +190,21 @@ final class WalFormat {
      * @param fileOffset the position of the record in that file
      */
     static boolean isIntact(ByteBuffer buffer, int offset, long fileOffset, long segmentId) {
-        if (buffer.limit() - offset < HEADER_BYTES || buffer.getLong(offset + 8) != segmentId) {
-            return false;
-        }
+        return hasPlausibleHeader(buffer, offset, buffer.limit() - offset, segmentId)
+                && crc(buffer, offset, fileOffset, buffer.getInt(offset))
+                        == storedCrc(buffer, offset);
+    }
+
+    /** Returns whether a header has the given segment ID, and a length that fits the space. */
+    static boolean hasPlausibleHeader(
+            ByteBuffer buffer, int offset, int availableBytes, long segmentId) {
+        if (availableBytes < HEADER_BYTES || buffer.getLong(offset + 8) != segmentId) return false;
         int length = buffer.getInt(offset);
-        if (length < 8 || length > buffer.limit() - offset - HEADER_BYTES) return false;
-        return crc(buffer, offset, fileOffset, length) == buffer.getInt(offset + 4);
+        return length >= 8 && length <= availableBytes - HEADER_BYTES;
+    }
+
+    static int storedCrc(ByteBuffer buffer, int offset) {
+        return buffer.getInt(offset + 4);
     }
 
     /**
@@ -269,13 +282,21 @@ final class WalFormat {
     }
 
     private static int crc(ByteBuffer buffer, int offset, long fileOffset, int length) {
+        CRC32C crc = startCrc(fileOffset, length);
+        ByteBuffer checksummedBytes = buffer.duplicate();
+        checksummedBytes
+                .limit(offset + HEADER_BYTES + length)
+                .position(offset + CHECKSUMMED_OFFSET);
+        crc.update(checksummedBytes);
+        return (int) crc.getValue();
+    }
+
+    /** Starts a record's checksum, which continues at {@link #CHECKSUMMED_OFFSET}. */
+    static CRC32C startCrc(long fileOffset, int length) {
         CRC32C crc = new CRC32C();
         updateCrc(crc, (int) fileOffset);
         updateCrc(crc, length);
-        ByteBuffer checksummedBytes = buffer.duplicate();
-        checksummedBytes.limit(offset + HEADER_BYTES + length).position(offset + 8);
-        crc.update(checksummedBytes);
-        return (int) crc.getValue();
+        return crc;
     }
 
     private static void updateCrc(CRC32C crc, int value) {

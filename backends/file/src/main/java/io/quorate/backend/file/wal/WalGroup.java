@@ -18,9 +18,14 @@ import java.util.Objects;
  * thread until {@link #clear()}.
  */
 final class WalGroup {
-    private static final int MAX_GROUP_BYTES = 8 << 20;
+    private final int maxBytes;
 
-    private ByteBuffer buffer = ByteBuffer.allocateDirect(16 << 10);
+    /** Grows up to {@link #maxBytes}. */
+    private ByteBuffer directBuffer = ByteBuffer.allocateDirect(16 << 10);
+
+    /** The direct buffer, or a temporary heap buffer for a batch that exceeds the limit. */
+    private ByteBuffer buffer = directBuffer;
+
     private List<WalBatch> batches = new ArrayList<>();
     private @Nullable WalSegment segment; // null until the group has a file position
     private long start;
@@ -34,6 +39,11 @@ final class WalGroup {
     private long maxIndex; // highest entry index since the last reset
     private boolean containsReset;
     private int truncationCount;
+
+    /** Creates a group that accepts more batches until it has {@code maxBytes}. */
+    WalGroup(int maxBytes) {
+        this.maxBytes = maxBytes;
+    }
 
     /**
      * Assigns a file position to an empty group.
@@ -108,7 +118,7 @@ final class WalGroup {
     boolean canAdd(long bytes) {
         return isOpen()
                 && bytes <= segmentFreeBytes()
-                && (batches.isEmpty() || buffer.position() + bytes <= MAX_GROUP_BYTES)
+                && (batches.isEmpty() || buffer.position() + bytes <= maxBytes)
                 && tryReserve(bytes);
     }
 
@@ -183,11 +193,7 @@ final class WalGroup {
     void clear() {
         batches = new ArrayList<>();
         segment = null;
-        // Do not retain the memory of one huge entry forever.
-        if (buffer.capacity() > 2 * MAX_GROUP_BYTES) {
-            buffer = ByteBuffer.allocateDirect(MAX_GROUP_BYTES);
-        }
-        buffer.clear();
+        buffer = directBuffer.clear();
     }
 
     /**
@@ -198,7 +204,16 @@ final class WalGroup {
     void reserve(long bytes) {
         long neededBytes = buffer.position() + bytes;
         if (neededBytes <= buffer.capacity()) return;
-        long newCapacity = Math.max(neededBytes, Math.min(2L * buffer.capacity(), MAX_GROUP_BYTES));
-        buffer = ByteBuffer.allocateDirect((int) newCapacity).put(buffer.flip());
+        if (neededBytes > maxBytes) {
+            buffer = ByteBuffer.allocate((int) neededBytes).put(buffer.flip());
+            return;
+        }
+        int newCapacity = Math.clamp(2L * buffer.capacity(), (int) neededBytes, maxBytes);
+        directBuffer = ByteBuffer.allocateDirect(newCapacity).put(buffer.flip());
+        buffer = directBuffer;
+    }
+
+    int capacityBytes() {
+        return buffer.capacity();
     }
 }

@@ -55,7 +55,6 @@ final class WalRecovery {
     private int endOffset;
     private boolean hasTornTail;
     private long highestGroupNumber;
-    private ByteBuffer buffer = ByteBuffer.allocate(0);
 
     /**
      * The recovered log.
@@ -104,7 +103,6 @@ final class WalRecovery {
         if (headMarker != null) verifyAgainstHeadMarker(headMarker);
         for (int i = 0; i < chain.size(); i++) {
             WalSegment segment = chain.get(i);
-            loadIntoBuffer(segment, segment.bytes);
             if (i + 1 < chain.size()) {
                 WalFormat.SegmentHeader nextHeader =
                         Objects.requireNonNull(readHeader(chain.get(i + 1)));
@@ -193,24 +191,23 @@ final class WalRecovery {
         return WalFormat.SegmentHeader.read(headerBuffer, 0);
     }
 
-    private void loadIntoBuffer(WalSegment segment, long bytes) throws IOException {
-        if (bytes > Integer.MAX_VALUE - 64) throw corruptionError(segment, 0, "is too large");
-        if (buffer.capacity() < bytes) buffer = ByteBuffer.allocate((int) bytes);
-        buffer.clear().limit((int) bytes);
-        segment.readFully(buffer, 0);
-        buffer.flip();
+    private static SegmentReader openReader(WalSegment segment, long end) {
+        if (segment.bytes > Integer.MAX_VALUE - 64) {
+            throw corruptionError(segment, 0, "is too large");
+        }
+        return new SegmentReader(segment, (int) end);
     }
 
     private void replaySealed(
-            WalSegment segment, boolean isFirstSegment, WalFormat.SegmentHeader nextHeader) {
+            WalSegment segment, boolean isFirstSegment, WalFormat.SegmentHeader nextHeader)
+            throws IOException {
         long expectedEnd = nextHeader.previousEnd();
         if (nextHeader.previousId() != segment.id
                 || expectedEnd < 0
-                || expectedEnd > buffer.limit()) {
+                || expectedEnd > segment.bytes) {
             throw corruptionError(segment, 0, "does not match the header of the next segment");
         }
-        buffer.limit((int) expectedEnd);
-        int validEnd = replay(segment, isFirstSegment);
+        int validEnd = replay(openReader(segment, expectedEnd), isFirstSegment);
         if (validEnd != expectedEnd || endOffset != expectedEnd) {
             throw corruptionError(
                     segment, validEnd, "is corrupt: later segments have valid records");
@@ -218,9 +215,10 @@ final class WalRecovery {
     }
 
     private void replayNewest(WalSegment segment, boolean isFirstSegment) throws IOException {
-        int validEnd = replay(segment, isFirstSegment);
+        SegmentReader reader = openReader(segment, segment.bytes);
+        int validEnd = replay(reader, isFirstSegment);
         hasTornTail = validEnd > endOffset;
-        requireNoLaterGroup(segment, validEnd);
+        requireNoLaterGroup(reader, validEnd);
         long syncedOffset = WalWatermark.read(io, directory, segment.id);
         if (endOffset < syncedOffset) {
             throw corruptionError(
@@ -235,18 +233,17 @@ final class WalRecovery {
     private void verifyUnusedSegment(WalSegment segment) throws IOException {
         WalSegment newestSegment = chain.isEmpty() ? null : chain.getLast();
         if (newestSegment != null && segment.id < newestSegment.id) return;
-        loadIntoBuffer(segment, segment.bytes);
-        requireNoLaterGroup(segment, 0);
+        requireNoLaterGroup(openReader(segment, segment.bytes), 0);
     }
 
-    private void requireNoLaterGroup(WalSegment segment, int from) {
+    private void requireNoLaterGroup(SegmentReader reader, int from) throws IOException {
         long maxTornGroupNumber = groupEnded ? groupNumber + 1 : groupNumber;
-        for (int offset = from; offset + WalFormat.HEADER_BYTES <= buffer.limit(); offset += 8) {
-            if (!WalFormat.isIntact(buffer, offset, offset, segment.id)) continue;
-            long number = WalFormat.groupNumber(buffer, offset);
+        for (int offset = from; offset + WalFormat.HEADER_BYTES <= reader.end(); offset += 8) {
+            if (!reader.isIntact(offset)) continue;
+            long number = WalFormat.groupNumber(reader.record(offset), 0);
             if (number > maxTornGroupNumber) {
                 throw corruptionError(
-                        segment,
+                        reader.segment(),
                         from,
                         "is corrupt: a valid record that was written later follows at offset "
                                 + offset);
@@ -257,19 +254,21 @@ final class WalRecovery {
     }
 
     /**
-     * Replays the complete batches in the buffer, and returns the offset of the first invalid
+     * Replays the complete batches of a segment, and returns the offset of the first invalid
      * record.
      */
-    private int replay(WalSegment segment, boolean isFirstSegment) {
+    private int replay(SegmentReader reader, boolean isFirstSegment) throws IOException {
         int offset = 0;
         int batchStart = 0;
         endOffset = 0;
-        while (WalFormat.isIntact(buffer, offset, offset, segment.id) && isInSequence(offset)) {
-            groupNumber = WalFormat.groupNumber(buffer, offset);
-            groupEnded = WalFormat.isEndOfGroup(buffer, offset);
-            int nextOffset = offset + (int) WalFormat.recordBytes(buffer.getInt(offset));
-            if (WalFormat.isEndOfBatch(buffer, offset)) {
-                replayBatch(segment, batchStart, nextOffset, isFirstSegment);
+        while (reader.isIntact(offset)) {
+            ByteBuffer record = reader.record(offset);
+            if (!isInSequence(record, offset)) break;
+            groupNumber = WalFormat.groupNumber(record, 0);
+            groupEnded = WalFormat.isEndOfGroup(record, 0);
+            int nextOffset = offset + (int) WalFormat.recordBytes(record.getInt(0));
+            if (WalFormat.isEndOfBatch(record, 0)) {
+                replayBatch(reader, batchStart, nextOffset, isFirstSegment);
                 batchStart = nextOffset;
                 endOffset = nextOffset;
             }
@@ -278,47 +277,51 @@ final class WalRecovery {
         return offset;
     }
 
-    private boolean isInSequence(int offset) {
-        long number = WalFormat.groupNumber(buffer, offset);
+    private boolean isInSequence(ByteBuffer record, int offset) {
+        long number = WalFormat.groupNumber(record, 0);
         if (!groupEnded && number == groupNumber) return true;
-        return switch (WalFormat.kind(buffer, offset)) {
+        return switch (WalFormat.kind(record, 0)) {
             case WalFormat.RESUME -> number > groupNumber;
             case WalFormat.SEGMENT_HEADER -> offset == 0 && number > groupNumber;
             default -> groupEnded && number == groupNumber + 1;
         };
     }
 
-    private void replayBatch(WalSegment segment, int from, int to, boolean isFirstSegment) {
+    private void replayBatch(SegmentReader reader, int from, int to, boolean isFirstSegment)
+            throws IOException {
+        WalSegment segment = reader.segment();
         for (int offset = from; offset < to; ) {
-            if (!WalFormat.isWellFormed(buffer, offset)) {
+            ByteBuffer record = reader.record(offset);
+            if (!WalFormat.isWellFormed(record, 0)) {
                 throw corruptionError(segment, offset, "has a malformed record");
             }
-            switch (WalFormat.kind(buffer, offset)) {
-                case WalFormat.ENTRY -> replayEntry(segment, offset);
+            switch (WalFormat.kind(record, 0)) {
+                case WalFormat.ENTRY -> replayEntry(record, segment, offset);
                 case WalFormat.HARD_STATE -> {
-                    long[] values = WalFormat.readValues(buffer, offset, 3);
+                    long[] values = WalFormat.readValues(record, 0, 3);
                     hardState = new HardState(values[0], values[1], values[2]);
                 }
                 case WalFormat.IDENTITY -> {
-                    long[] values = WalFormat.readValues(buffer, offset, 2);
+                    long[] values = WalFormat.readValues(record, 0, 2);
                     identity = new LogIdentity(values[0], values[1]);
                 }
                 case WalFormat.BASE -> {
-                    long[] values = WalFormat.readValues(buffer, offset, 2);
+                    long[] values = WalFormat.readValues(record, 0, 2);
                     advanceBase(values[0], values[1]);
                 }
-                case WalFormat.RESET -> replayReset(offset);
-                case WalFormat.SEGMENT_HEADER -> replayHeader(segment, offset, isFirstSegment);
+                case WalFormat.RESET -> replayReset(record);
+                case WalFormat.SEGMENT_HEADER ->
+                        replayHeader(record, segment, offset, isFirstSegment);
                 case WalFormat.RESUME -> {}
                 default ->
                         throw corruptionError(segment, offset, "has a record of an unknown kind");
             }
-            offset += (int) WalFormat.recordBytes(buffer.getInt(offset));
+            offset += (int) WalFormat.recordBytes(record.getInt(0));
         }
     }
 
-    private void replayEntry(WalSegment segment, int offset) {
-        long entryIndex = WalFormat.index(buffer, offset);
+    private void replayEntry(ByteBuffer record, WalSegment segment, int offset) {
+        long entryIndex = WalFormat.index(record, 0);
         if (entryIndex > index.lastIndex() + 1 || entryIndex < 1) {
             throw corruptionError(
                     segment,
@@ -332,13 +335,13 @@ final class WalRecovery {
         } else if (index.contains(entryIndex)) {
             index.truncateSuffix(entryIndex);
         }
-        int length = WalFormat.dataLength(buffer, offset);
-        index.addOnDisk(WalFormat.entryTerm(buffer, offset), length, segment, offset);
+        int length = WalFormat.dataLength(record, 0);
+        index.addOnDisk(WalFormat.entryTerm(record, 0), length, segment, offset);
         segment.maxIndex = Math.max(segment.maxIndex, entryIndex);
     }
 
-    private void replayReset(int offset) {
-        long[] values = WalFormat.readValues(buffer, offset, 2);
+    private void replayReset(ByteBuffer record) {
+        long[] values = WalFormat.readValues(record, 0, 2);
         baseIndex = values[0];
         baseTerm = values[1];
         index = new LogIndex(maxCacheBytes, baseIndex, baseTerm);
@@ -346,8 +349,9 @@ final class WalRecovery {
         for (WalSegment segment : chain) segment.maxIndex = 0;
     }
 
-    private void replayHeader(WalSegment segment, int offset, boolean isFirstSegment) {
-        WalFormat.SegmentHeader header = WalFormat.SegmentHeader.read(buffer, offset);
+    private void replayHeader(
+            ByteBuffer record, WalSegment segment, int offset, boolean isFirstSegment) {
+        WalFormat.SegmentHeader header = WalFormat.SegmentHeader.read(record, 0);
         if (isFirstSegment) {
             identity = header.identity();
             hardState = header.hardState();

@@ -3,6 +3,7 @@ package io.quorate.backend.file.lsm;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FaultyBackends;
 import io.quorate.backend.file.FileStorageProvider;
@@ -20,10 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 
 /** Verifies that defragmentation blocks neither commits nor reads. */
 @Timeout(120)
@@ -59,6 +63,29 @@ class DefragmentationTest {
         defragmentation.join();
         assertContainsKeys(store, 5);
         store.close();
+    }
+
+    @Test
+    void tableCountStaysBoundedDuringLongCompaction() throws IOException {
+        TestStorageEnv env =
+                TestStorageEnv.forDirectory(directory)
+                        .withFileIo(blockingCompactionIo())
+                        .with("tables-max", "3");
+        try (StateStore store = new FileStorageProvider().openState(env)) {
+            for (int i = 0; i < 4; i++) put(store, i, Durability.SYNC);
+            await(compactionStarted);
+            try {
+                for (int i = 4; i < 60; i++) put(store, i, Durability.SYNC);
+                try (Stream<Path> files = Files.list(directory)) {
+                    long tableCount = files.filter(file -> SsTable.parseId(file) != 0).count();
+                    assertTrue(tableCount < 20, tableCount + " SSTables");
+                }
+            } finally {
+                resumeCompaction.countDown();
+            }
+            store.defragment();
+            assertContainsKeys(store, 60);
+        }
     }
 
     private FileIo blockingCompactionIo() {

@@ -109,6 +109,7 @@ class StateFilesFuzzTest {
                 new SsTableWriter(
                         TABLE_ID,
                         64,
+                        Long.MAX_VALUE,
                         (bytes, offset) -> out.write(bytes.array(), 0, bytes.limit()));
         for (byte key = 1; key < 6; key++) {
             writer.add(1, new byte[] {key}, new byte[key == 3 ? DataBlock.LARGE_VALUE_BYTES : 20]);

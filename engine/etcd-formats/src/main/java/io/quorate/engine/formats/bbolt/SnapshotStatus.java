@@ -22,7 +22,8 @@ public record SnapshotStatus(
     private static final byte[] STORAGE_VERSION_KEY = utf8("storageVersion");
 
     /**
-     * Checks the structure of a file and computes its status. Reads the whole file twice.
+     * Checks the structure of a file and computes its status. Reads the whole file twice, and more
+     * often if it has too many keys to count them in a quarter of the heap.
      *
      * @throws io.quorate.spi.storage.StorageException.CorruptionException if the file is corrupt or
      *     was not written by etcd
@@ -30,7 +31,7 @@ public record SnapshotStatus(
     public static SnapshotStatus of(BoltFile file) {
         file.check();
         CRC32C crc = new CRC32C();
-        LiveKeyCounter liveKeys = new LiveKeyCounter();
+        LiveKeyCounter liveKeys = new LiveKeyCounter(Runtime.getRuntime().maxMemory() / 4);
         long revision = 0;
         boolean hasMetaBucket = false;
         for (byte[] bucket : file.bucketNames()) {
@@ -44,9 +45,7 @@ public record SnapshotStatus(
                     crc.update(record);
                     if (!isKeyBucket) continue;
                     revision = KeyRecords.revision(cursor.key());
-                    byte[] key = KeyRecords.decode(record).key();
-                    if (KeyRecords.isTombstone(cursor.key())) liveKeys.remove(key);
-                    else liveKeys.add(key);
+                    count(cursor.key(), record, liveKeys);
                 }
             }
         }
@@ -54,12 +53,23 @@ public record SnapshotStatus(
             throw file.corruptFile(
                     "has no bucket \"meta\": it is a bbolt file, but not an etcd database");
         }
+        while (liveKeys.nextPass()) {
+            try (BoltCursor cursor = file.cursor(utf8(Keyspaces.KEY.name()), null, null)) {
+                while (cursor.next()) count(cursor.key(), cursor.value(), liveKeys);
+            }
+        }
         return new SnapshotStatus(
                 (int) crc.getValue(),
                 revision,
                 liveKeys.count(),
                 file.sizeInBytes(),
                 storageVersion(file));
+    }
+
+    private static void count(byte[] revisionKey, byte[] record, LiveKeyCounter liveKeys) {
+        byte[] key = KeyRecords.decode(record).key();
+        if (KeyRecords.isTombstone(revisionKey)) liveKeys.remove(key);
+        else liveKeys.add(key);
     }
 
     private static String storageVersion(BoltFile file) {

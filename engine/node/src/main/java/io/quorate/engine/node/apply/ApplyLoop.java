@@ -266,7 +266,8 @@ public final class ApplyLoop implements EventLoop {
                     now - compactionStartNanos,
                     state.sizeOnDisk(),
                     state.sizeInUse());
-        } else {
+        } else if (state.alarms().isEmpty()) {
+            // Under an alarm there are no writes to protect, and recovery waits for the compaction.
             pauseCompaction(compactionThrottle.pauseNanos(now - start, state.isCompactionBehind()));
         }
     }

@@ -26,7 +26,14 @@ public final class Checkpointer {
      */
     private static final long LOG_LIMIT_DIVISOR = 8;
 
+    /**
+     * A log may index its entries in memory, so their number is limited to one per this many bytes
+     * of the storage share.
+     */
+    private static final long STORAGE_BYTES_PER_ENTRY = 512;
+
     private final long snapshotCount;
+    private final long maxEntries;
     private final long checkpointBytes;
     private final long maxLogBytes;
     private final LongSupplier logSizeBytes;
@@ -62,6 +69,12 @@ public final class Checkpointer {
             Consumer<Throwable> onFailure,
             DiskSpaceMonitor diskMonitor) {
         this.snapshotCount = config.snapshotCount();
+        this.maxEntries =
+                Math.min(
+                        snapshotCount * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR,
+                        Math.max(
+                                NodeConfig.DEFAULT_SNAPSHOT_COUNT,
+                                config.memory().storageBytes() / STORAGE_BYTES_PER_ENTRY));
         this.checkpointBytes = config.checkpointBytes();
         this.maxLogBytes = config.maxLogBytes();
         this.logSizeBytes = logSizeBytes;
@@ -165,7 +178,7 @@ public final class Checkpointer {
 
     private boolean isCheckpointDue() {
         return entriesSinceCheckpoint >= snapshotCount && bytesSinceCheckpoint >= checkpointBytes
-                || entriesSinceCheckpoint >= snapshotCount * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR
+                || entriesSinceCheckpoint >= maxEntries
                 || bytesSinceCheckpoint >= maxLogBytes / LOG_LIMIT_DIVISOR
                         && logSizeBytes.getAsLong() > maxLogBytes;
     }

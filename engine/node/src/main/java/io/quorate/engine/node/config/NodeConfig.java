@@ -30,6 +30,8 @@ import java.util.Map;
  * @param maintenance the quota, compaction and corruption check settings
  * @param tokens the kind of token issued to authenticated users
  * @param memory the memory budget, which the node shares with the member's services
+ * @param stateInHeap whether the state store keeps its data on the heap, so that it counts against
+ *     the state share
  */
 public record NodeConfig(
         String name,
@@ -48,7 +50,8 @@ public record NodeConfig(
         boolean leaseCheckpoint,
         MaintenanceConfig maintenance,
         TokenConfig tokens,
-        MemoryBudget memory) {
+        MemoryBudget memory,
+        boolean stateInHeap) {
     public static final long DEFAULT_SNAPSHOT_COUNT = 10_000;
     public static final long DEFAULT_CHECKPOINT_BYTES = 32L << 20;
     public static final long DEFAULT_CATCH_UP_ENTRIES = 5_000;
@@ -100,7 +103,8 @@ public record NodeConfig(
                 leaseCheckpoint,
                 MaintenanceConfig.DEFAULT,
                 TokenConfig.DEFAULT,
-                MemoryBudget.ofMaxHeap());
+                MemoryBudget.ofMaxHeap(),
+                false);
     }
 
     /** Returns a copy with other maintenance settings. */
@@ -137,7 +141,8 @@ public record NodeConfig(
                 leaseCheckpoint,
                 newMaintenance,
                 newTokens,
-                newMemory);
+                newMemory,
+                stateInHeap);
     }
 
     /** Returns the minimum time without a leader after which a member campaigns. */

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the size of the state store. The quota is a local setting, so it never changes the effect
- * of a command. It only rejects proposals and triggers the NOSPACE alarm, which then applies to all
- * members. Thread-safe.
+ * Limits the live data in the state store. The quota is a local setting, so it never changes the
+ * effect of a command. It only rejects proposals and triggers the NOSPACE alarm, which then applies
+ * to all members. Thread-safe.
  */
 public final class BackendQuota {
     /** A larger quota is logged as a warning. */
@@ -29,7 +29,7 @@ public final class BackendQuota {
     /**
      * Creates the quota and logs it.
      *
-     * @param stateSize supplies the size of the state store on disk, in bytes
+     * @param stateSize supplies the bytes that count against the quota
      */
     public BackendQuota(MaintenanceConfig config, LongSupplier stateSize) {
         this.maxBytes = config.effectiveQuotaBytes();

@@ -14,17 +14,26 @@ import io.quorate.spi.storage.StorageException;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Hashes and defragments the state store, and records the durations. Each operation scans the whole
- * store on the calling thread.
+ * store on the calling thread. Thread-safe.
  */
 public final class MaintenanceOperations {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
+    /** Each hash holds a read view, which retains memory and disk space. Further ones wait. */
+    private static final int MAX_CONCURRENT_HASHES = 2;
+
+    /** A compaction may be stalled by a full disk, which defragmentation may resolve. */
+    private static final long COMPACTION_WAIT_SECONDS = 60;
+
+    private final Semaphore hashPermits = new Semaphore(MAX_CONCURRENT_HASHES, true);
     private final StateMachine state;
     private final Histogram defragDuration;
     private final Gauge defragInflight;
@@ -70,19 +79,24 @@ public final class MaintenanceOperations {
 
     /** Hashes the keys up to a revision. */
     public KvHash hashKv(long revision) {
-        return timed(hashRevDuration, () -> state.hashKv(revision));
+        return runHash(hashRevDuration, () -> state.hashKv(revision));
     }
 
     /** Hashes the whole store. */
     public StoreHash hash() {
-        return timed(hashDuration, state::hash);
+        return runHash(hashDuration, state::hash);
     }
 
-    private <T> T timed(Histogram durationHistogram, Supplier<T> work) {
-        long start = nanoTime.getAsLong();
-        T result = work.get();
-        durationHistogram.observeNanos(nanoTime.getAsLong() - start);
-        return result;
+    private <T> T runHash(Histogram durationHistogram, Supplier<T> work) {
+        hashPermits.acquireUninterruptibly();
+        try {
+            long start = nanoTime.getAsLong();
+            T result = work.get();
+            durationHistogram.observeNanos(nanoTime.getAsLong() - start);
+            return result;
+        } finally {
+            hashPermits.release();
+        }
     }
 
     /**
@@ -90,6 +104,7 @@ public final class MaintenanceOperations {
      * full disk or a closed store stops the member.
      */
     public void defragment() {
+        awaitCompaction();
         defragInflight.set(1);
         long sizeBefore = state.sizeOnDisk();
         long inUseBefore = state.sizeInUse();
@@ -114,6 +129,14 @@ public final class MaintenanceOperations {
         fields.put("current-db-size-in-use-bytes-diff", inUse - inUseBefore);
         fields.put("took", Duration.ofNanos(nanoTime.getAsLong() - start));
         LOG.log(INFO, "finished defragmenting directory", fields);
+    }
+
+    /** Waits for a running compaction, so that defragmentation frees the space of its records. */
+    private void awaitCompaction() {
+        state.whenCompacted(state.compactRevision())
+                .orTimeout(COMPACTION_WAIT_SECONDS, TimeUnit.SECONDS)
+                .exceptionally(thrown -> null)
+                .join();
     }
 
     private static Map<String, Object> sizeLogFields(long size, long inUse) {

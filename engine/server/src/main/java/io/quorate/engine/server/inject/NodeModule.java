@@ -21,6 +21,8 @@ import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Part;
 
 import jakarta.inject.Singleton;
 
@@ -41,12 +43,14 @@ final class NodeModule {
             ServerConfig config,
             DataDirectory directory,
             PluginRegistry plugins,
+            MemoryBudget memory,
             MetricRegistry metrics,
             ServerLifecycle lifecycle) {
         return Stores.open(
                 config.storage(),
                 directory,
                 plugins,
+                memory,
                 new StorageMetrics(metrics)::observe,
                 lifecycle::storageFailed);
     }
@@ -84,7 +88,17 @@ final class NodeModule {
     }
 
     @Provides
-    static NodeConfig nodeConfig(ServerConfig config, Bootstrap bootstrap, MemoryBudget memory) {
+    static NodeConfig nodeConfig(
+            ServerConfig config, Bootstrap bootstrap, PluginRegistry plugins, MemoryBudget memory) {
+        StorageProvider log =
+                plugins.findStoragePlugin(config.storage().log(), Part.LOG).provider();
+        StorageProvider state =
+                plugins.findStoragePlugin(config.storage().state(), Part.STATE).provider();
+        // A log that is not durable is held in memory.
+        long maxLogBytes =
+                log.capabilities().durable()
+                        ? NodeConfig.DEFAULT_MAX_LOG_BYTES
+                        : Stores.memoryBudgetBytes(memory, Part.LOG);
         InitialMembership membership = bootstrap.membership();
         ServerConfig.Raft raft = config.raft();
         List<String> advertisedPeerUrls = MemberUrl.toStrings(config.addresses().advertisePeer());
@@ -99,7 +113,7 @@ final class NodeModule {
                 raft.snapshotCount(),
                 NodeConfig.DEFAULT_CHECKPOINT_BYTES,
                 raft.catchUpEntries(),
-                NodeConfig.DEFAULT_MAX_LOG_BYTES,
+                maxLogBytes,
                 raft.heartbeat(),
                 raft.electionTicks(),
                 config.limits().maxRequestBytes(),
@@ -107,7 +121,8 @@ final class NodeModule {
                 raft.leaseCheckpoint(),
                 config.maintenance(),
                 config.auth().tokens(),
-                memory);
+                memory,
+                state.capabilities().stateInHeap());
     }
 
     @Provides

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -80,6 +81,7 @@ public final class OfflineState implements AutoCloseable {
                 new Stores.Env(
                         directory,
                         Stores.settings(storage, plugin, Part.STATE),
+                        Stores.memoryBudgetBytes(MemoryBudget.ofMaxHeap(), Part.STATE),
                         backgroundExecutor,
                         (timing, nanos) -> {},
                         failure -> {});

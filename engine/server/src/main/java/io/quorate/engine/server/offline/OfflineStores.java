@@ -1,5 +1,6 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -78,6 +79,7 @@ final class OfflineStores implements AutoCloseable {
         return new Stores.Env(
                 directory,
                 Stores.settings(storage, plugin, part),
+                Stores.memoryBudgetBytes(MemoryBudget.ofMaxHeap(), part),
                 backgroundExecutor,
                 (timing, nanos) -> {},
                 failure -> {});

@@ -3,6 +3,7 @@ package io.quorate.engine.server.offline;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
@@ -331,6 +332,7 @@ public final class SnapshotRestore {
                                 request.storage,
                                 directory,
                                 plugins,
+                                MemoryBudget.ofMaxHeap(),
                                 (timing, nanos) -> {},
                                 failure -> {});
                 StateStore state = stores.state();

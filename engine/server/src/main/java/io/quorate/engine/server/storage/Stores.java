@@ -1,6 +1,7 @@
 package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.server.config.ServerConfig;
@@ -59,6 +60,7 @@ public final class Stores implements AutoCloseable {
      * can therefore leave a state store without a log, or a used log without a state store, and
      * both cases are rejected.
      *
+     * @param memory the budget whose storage share the plugins get
      * @param timingObserver receives latencies measured by the backends
      * @param failureHandler receives background failures of the backends
      * @throws ConfigException if a plugin is not installed, rejects a setting or fails unexpectedly
@@ -68,6 +70,7 @@ public final class Stores implements AutoCloseable {
             ServerConfig.Storage config,
             DataDirectory directory,
             PluginRegistry plugins,
+            MemoryBudget memory,
             ObjLongConsumer<StorageEnv.Timing> timingObserver,
             Consumer<StorageException> failureHandler) {
         StoragePlugin logPlugin = plugins.findStoragePlugin(config.log(), Part.LOG);
@@ -89,6 +92,7 @@ public final class Stores implements AutoCloseable {
                 new Env(
                         directory.logDir(),
                         settings(config, logPlugin, Part.LOG),
+                        memoryBudgetBytes(memory, Part.LOG),
                         background,
                         timingObserver,
                         failureHandler);
@@ -96,6 +100,7 @@ public final class Stores implements AutoCloseable {
                 new Env(
                         directory.stateDir(),
                         settings(config, statePlugin, Part.STATE),
+                        memoryBudgetBytes(memory, Part.STATE),
                         background,
                         timingObserver,
                         failureHandler);
@@ -207,6 +212,11 @@ public final class Stores implements AutoCloseable {
     private static boolean close(@Nullable StateStore store) {
         if (store != null) store.close();
         return store != null;
+    }
+
+    /** Divides the storage share: a quarter is for the log, and the rest for the state store. */
+    public static long memoryBudgetBytes(MemoryBudget memory, Part part) {
+        return memory.storageBytes() / 4 * (part == Part.LOG ? 1 : 3);
     }
 
     /** Returns a plugin's settings for one part. */
@@ -343,6 +353,7 @@ public final class Stores implements AutoCloseable {
     public record Env(
             Path directory,
             Settings settings,
+            long memoryBudgetBytes,
             Executor background,
             ObjLongConsumer<Timing> timingObserver,
             Consumer<StorageException> failureHandler)

@@ -51,6 +51,7 @@ class StorageMigrationTest {
                 new Stores.Env(
                         path,
                         new io.quorate.spi.plugin.Settings(plugin, Map.of()),
+                        16 << 20,
                         Runnable::run,
                         (timing, nanos) -> {},
                         failure -> {});

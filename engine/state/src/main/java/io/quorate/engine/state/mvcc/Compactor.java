@@ -64,6 +64,11 @@ public final class Compactor {
     /** Number of records that the running scan has deleted. */
     private long deletedRecords;
 
+    /** Size of the tombstones that the running scan has kept. */
+    private long scanTombstoneBytes;
+
+    private volatile long retainedTombstoneBytes;
+
     /** Hashes the records of the running compaction; null if it produces no hash. */
     private @Nullable CompactionHasher hasher;
 
@@ -130,6 +135,14 @@ public final class Compactor {
         return hashes;
     }
 
+    /**
+     * Returns the size of the tombstones that the last compaction since startup had to keep. Only a
+     * compaction to a later revision deletes them, and so only after another write. Thread-safe.
+     */
+    public long retainedTombstoneBytes() {
+        return retainedTombstoneBytes;
+    }
+
     public boolean isRunning() {
         return running;
     }
@@ -172,6 +185,10 @@ public final class Compactor {
                 byte[] record = cursor.value();
                 scannedBytes += record.length;
                 compactRecord(revisionKey, record, batch);
+                if (RevisionKey.isTombstone(revisionKey)
+                        && RevisionKey.mainRevision(revisionKey) == targetRevision) {
+                    scanTombstoneBytes += revisionKey.length + record.length;
+                }
                 nextKey =
                         RevisionKey.of(
                                 RevisionKey.mainRevision(revisionKey),
@@ -247,11 +264,13 @@ public final class Compactor {
         targetRevision = scheduledRevision;
         nextKey = FIRST_REVISION_KEY;
         deletedRecords = 0;
+        scanTombstoneBytes = 0;
         hasher = null;
     }
 
     private CompactionReport finishScan(long currentRevision, WriteBatch batch) {
         finishedRevision = targetRevision;
+        retainedTombstoneBytes = scanTombstoneBytes;
         meta.put(FINISHED_REVISION_KEY, RevisionKey.of(targetRevision, 0, false), batch);
         running = false;
         Optional<KvHash> hash =

@@ -9,6 +9,7 @@ import io.quorate.spi.storage.StorageException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -25,13 +26,19 @@ public final class TestStorageEnv implements StorageEnv {
     private final Path directory;
     private final FileIo io;
     private final Map<String, String> settings;
+    private final OptionalLong memoryBudgetBytes;
     private final List<StorageException> reportedFailures = new CopyOnWriteArrayList<>();
     private final Map<Timing, LongAdder> observationCounts = new ConcurrentHashMap<>();
 
-    private TestStorageEnv(Path directory, FileIo io, Map<String, String> settings) {
+    private TestStorageEnv(
+            Path directory,
+            FileIo io,
+            Map<String, String> settings,
+            OptionalLong memoryBudgetBytes) {
         this.directory = directory;
         this.io = io;
         this.settings = settings;
+        this.memoryBudgetBytes = memoryBudgetBytes;
     }
 
     /**
@@ -39,26 +46,31 @@ public final class TestStorageEnv implements StorageEnv {
      * settings.
      */
     public static TestStorageEnv forDirectory(Path directory) {
-        return new TestStorageEnv(directory, new NioFileIo(), Map.of());
+        return new TestStorageEnv(directory, new NioFileIo(), Map.of(), OptionalLong.empty());
     }
 
     /** Returns a copy that uses the given file system. */
     public TestStorageEnv withFileIo(FileIo disk) {
-        return new TestStorageEnv(directory, disk, settings);
+        return new TestStorageEnv(directory, disk, settings, memoryBudgetBytes);
     }
 
     /** Returns a copy with an additional setting. */
     public TestStorageEnv with(String key, String value) {
         Map<String, String> mergedSettings = new TreeMap<>(settings);
         mergedSettings.put(key, value);
-        return new TestStorageEnv(directory, io, mergedSettings);
+        return new TestStorageEnv(directory, io, mergedSettings, memoryBudgetBytes);
     }
 
     /** Returns a copy with additional settings. */
     public TestStorageEnv with(Map<String, String> added) {
         Map<String, String> mergedSettings = new TreeMap<>(settings);
         mergedSettings.putAll(added);
-        return new TestStorageEnv(directory, io, mergedSettings);
+        return new TestStorageEnv(directory, io, mergedSettings, memoryBudgetBytes);
+    }
+
+    /** Returns a copy with the given {@linkplain #memoryBudgetBytes() memory budget}. */
+    public TestStorageEnv withMemoryBudget(long bytes) {
+        return new TestStorageEnv(directory, io, settings, OptionalLong.of(bytes));
     }
 
     /** Returns the failures that were passed to {@link #reportFailure}. */
@@ -85,6 +97,11 @@ public final class TestStorageEnv implements StorageEnv {
     @Override
     public Settings settings() {
         return new Settings("storage under test", settings);
+    }
+
+    @Override
+    public long memoryBudgetBytes() {
+        return memoryBudgetBytes.orElse(StorageEnv.super.memoryBudgetBytes());
     }
 
     @Override

@@ -153,7 +153,8 @@ final class WriterProcess {
             int separator = setting.indexOf('=');
             env = env.with(setting.substring(0, separator), setting.substring(separator + 1));
         }
-        if (args[1].equals("log")) appendForever(provider.openLog(env));
+        if (args[1].startsWith("budget:")) ResourceContract.runInChild(provider, args[1], env);
+        else if (args[1].equals("log")) appendForever(provider.openLog(env));
         else if (args[1].equals("state")) commitForever(provider.openState(env));
         else {
             installSnapshot(

@@ -73,9 +73,9 @@ public record HealthWarning(boolean critical, String summary, String remediation
                     "Free up space on the file system of its data directory.",
                     "df -h");
         }
-        if (disk.quota() > 0 && disk.bytes() > MAX_QUOTA_USAGE * disk.quota()) {
+        if (disk.quota() > 0 && disk.inUse() > MAX_QUOTA_USAGE * disk.quota()) {
             return nonCriticalWarning(
-                    "The database uses " + 100 * disk.bytes() / disk.quota() + "% of the quota.",
+                    "The database uses " + 100 * disk.inUse() / disk.quota() + "% of the quota.",
                     "Compact and defragment, or raise --quota-backend-bytes.",
                     reclaimSpaceCommand(status));
         }

@@ -57,6 +57,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     /** The time taken to send a snapshot. */
     private final Histogram snapshotDuration;
 
+    private final SnapshotSender.Limits snapshotLimits = SnapshotSender.Limits.defaults();
+
     public MaintenanceService(
             Node node,
             AuthInterceptor authenticator,
@@ -260,7 +262,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         SnapshotSender.start(
                 node.state(),
                 (ServerCallStreamObserver<SnapshotResponse>) observer,
-                snapshotDuration);
+                snapshotDuration,
+                snapshotLimits);
     }
 
     /** Transfers the leadership. As in etcd, the response has no header. */

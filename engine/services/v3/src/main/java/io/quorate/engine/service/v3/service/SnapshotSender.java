@@ -3,6 +3,7 @@ package io.quorate.engine.service.v3.service;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
@@ -21,6 +22,8 @@ import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Streams the state store as a bbolt snapshot file in 32 KiB blobs, followed by their SHA-256
@@ -28,15 +31,36 @@ import java.util.Arrays;
  * pages are held on the heap.
  *
  * <p>Runs on its own thread, which blocks while the client is not ready. The call's callbacks only
- * wake it.
+ * wake it. The view retains memory and disk space, so few snapshots are sent at a time, and a
+ * client that stops reading is disconnected.
  */
 final class SnapshotSender extends OutputStream {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
     private static final int BLOB_BYTES = 32 << 10;
+    private static final long POLL_MILLIS = 500;
+
+    /**
+     * The limits that the senders of one member share.
+     *
+     * @param permits one for each snapshot that may be sent at a time
+     * @param contendedStallTimeout how long a client may take to accept a blob while others wait
+     * @param stallTimeout how long it may take otherwise
+     */
+    record Limits(Semaphore permits, Duration contendedStallTimeout, Duration stallTimeout) {
+        static Limits defaults() {
+            return new Limits(new Semaphore(2, true), Duration.ofSeconds(5), Duration.ofMinutes(5));
+        }
+
+        private boolean isStalled(long waitedNanos) {
+            Duration timeout = permits.hasQueuedThreads() ? contendedStallTimeout : stallTimeout;
+            return waitedNanos > timeout.toNanos();
+        }
+    }
 
     private final StateMachine stateMachine;
     private final ServerCallStreamObserver<SnapshotResponse> observer;
     private final Histogram durationHistogram;
+    private final Limits limits;
     private final MessageDigest sha256 = BoltFile.sha256();
     private String storageVersion = "";
     private long remainingBytes;
@@ -46,10 +70,12 @@ final class SnapshotSender extends OutputStream {
     private SnapshotSender(
             StateMachine stateMachine,
             ServerCallStreamObserver<SnapshotResponse> observer,
-            Histogram durationHistogram) {
+            Histogram durationHistogram,
+            Limits limits) {
         this.stateMachine = stateMachine;
         this.durationHistogram = durationHistogram;
         this.observer = observer;
+        this.limits = limits;
     }
 
     /**
@@ -60,8 +86,10 @@ final class SnapshotSender extends OutputStream {
     static void start(
             StateMachine stateMachine,
             ServerCallStreamObserver<SnapshotResponse> observer,
-            Histogram durationHistogram) {
-        SnapshotSender sender = new SnapshotSender(stateMachine, observer, durationHistogram);
+            Histogram durationHistogram,
+            Limits limits) {
+        SnapshotSender sender =
+                new SnapshotSender(stateMachine, observer, durationHistogram, limits);
         observer.setOnCancelHandler(sender::wakeUp);
         observer.setOnReadyHandler(sender::wakeUp);
         Thread.ofVirtual().name("snapshot").start(sender::run);
@@ -69,15 +97,40 @@ final class SnapshotSender extends OutputStream {
 
     private void run() {
         try {
-            send();
+            acquirePermit();
+            try {
+                send();
+            } finally {
+                limits.permits.release();
+            }
             observer.onCompleted();
         } catch (ClientCancelledException e) {
             LOG.log(
                     WARNING,
                     "client cancelled database snapshot",
                     LogFields.of("remaining-bytes", remainingBytes));
+        } catch (ClientStalledException e) {
+            LOG.log(
+                    WARNING,
+                    "aborted database snapshot for a stalled client",
+                    LogFields.of("remaining-bytes", remainingBytes));
+            observer.onError(
+                    Status.RESOURCE_EXHAUSTED
+                            .withDescription(
+                                    "snapshot aborted because the client stopped reading; retry")
+                            .asRuntimeException());
         } catch (IOException | RuntimeException | Error failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
+        }
+    }
+
+    private void acquirePermit() throws IOException {
+        try {
+            while (!limits.permits.tryAcquire(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                if (observer.isCancelled()) throw new ClientCancelledException();
+            }
+        } catch (InterruptedException e) {
+            throw new InterruptedIOException("interrupted while waiting for other snapshots");
         }
     }
 
@@ -150,10 +203,12 @@ final class SnapshotSender extends OutputStream {
     }
 
     private synchronized void awaitReady() throws IOException {
+        long start = System.nanoTime();
         while (!observer.isReady()) {
             if (observer.isCancelled()) throw new ClientCancelledException();
+            if (limits.isStalled(System.nanoTime() - start)) throw new ClientStalledException();
             try {
-                wait();
+                wait(POLL_MILLIS);
             } catch (InterruptedException e) {
                 throw new InterruptedIOException("interrupted while waiting for the client");
             }
@@ -166,6 +221,11 @@ final class SnapshotSender extends OutputStream {
 
     /** Thrown when the client has cancelled the call. */
     private static final class ClientCancelledException extends IOException {
+        private static final long serialVersionUID = 1;
+    }
+
+    /** Thrown when the client has not accepted a blob in time. */
+    private static final class ClientStalledException extends IOException {
         private static final long serialVersionUID = 1;
     }
 }

@@ -25,6 +25,7 @@ import io.quorate.engine.service.v3.config.ServiceSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.ByteArrayOutputStream;
@@ -167,6 +168,21 @@ class SnapshotSenderTest {
             assertTrue(System.nanoTime() < deadline, "the call was not cancelled");
             Thread.onSpinWait();
         }
+    }
+
+    @Test
+    @Timeout(120)
+    void stalledClientIsAbortedWhenAnotherSnapshotWaits() {
+        putKeys(20_000);
+        List<Iterator<SnapshotResponse>> stalledStreams =
+                List.of(requestSnapshot(), requestSnapshot());
+        stalledStreams.forEach(Iterator::next);
+
+        requestSnapshot().forEachRemaining(message -> {});
+
+        assertThrows(
+                StatusRuntimeException.class,
+                () -> stalledStreams.forEach(stream -> stream.forEachRemaining(message -> {})));
     }
 
     private Iterator<SnapshotResponse> requestSnapshot() {
