@@ -1,8 +1,14 @@
 package io.quorate.engine.state;
 
+import org.jspecify.annotations.Nullable;
+import io.quorate.engine.state.model.DeferredRange;
+import io.quorate.engine.state.mvcc.PinnedReader;
+import io.quorate.engine.state.mvcc.RangeCursor;
+import io.quorate.engine.state.mvcc.RangeScan;
+import java.util.List;
+import java.util.Objects;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 
@@ -14,26 +20,30 @@ import java.util.NoSuchElementException;
  * Reads a large range in chunks, for etcd's RangeStream RPC. All chunks are read at the requested
  * revision, or at the revision that was current for the first chunk.
  *
- * <p>Each chunk is read on demand and no resources are held in between, so a slow consumer blocks
+ * <p>The key-values of each chunk are deferred,
+ * and no resources are held in between, so a slow consumer blocks
  * nothing. The consumer gets {@link EtcdError#COMPACTED} if the read revision is compacted in the
  * meantime. Not thread-safe.
  */
 public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static final long INITIAL_CHUNK_LIMIT = 10;
 
-    /** Approximate encoded size of a key-value, excluding its key and value. */
-    private static final long KEY_VALUE_OVERHEAD_BYTES = 24;
+    private static final long MAX_CHUNK_BYTES = 64 << 20;
+    private static final long SORT_BUFFER_BYTES = 64 << 10;
 
     private final StateMachine stateMachine;
     private final RangeQuery query;
     private final long targetBytes;
 
     private byte[] nextKey;
+
+    /** The keys from {@link #nextKey} onward that were returned but are too long to retain. */
+    private long offset;
+
     private long readRevision;
     private long headerRevision;
     private long remainingLimit;
     private long chunkLimit;
-    private long returnedCount;
     private boolean done;
 
     RangeStream(StateMachine stateMachine, RangeQuery query, long targetBytes) {
@@ -59,73 +69,66 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     @Override
     public Chunk next() {
         if (done) throw new NoSuchElementException();
-        if (query.countOnly()) {
-            RangeResult countResult = stateMachine.range(chunkQuery(remainingLimit));
-            pinRevision(countResult.revision());
-            return lastChunk(countResult, countResult.count());
+        if (query.countOnly()) return lastChunk(null, false);
+        while (true) {
+            RangeQuery chunkQuery = query(nextKey, Math.min(chunkLimit, remainingLimit), false);
+            RangeResult result = stateMachine.range(chunkQuery, 0, StateMachine.NEVER_CANCELED);
+            if (headerRevision == 0) setRevision(result.revision());
+            DeferredRange range = Objects.requireNonNull(result.deferred()).withOffset(offset);
+            try (PinnedReader reader =
+                    stateMachine.openReader(range.revision(), StateMachine.NEVER_CANCELED)) {
+                RangeScan scan = RangeScan.of(reader, range);
+                RangeCursor cursor = new RangeCursor(scan, SORT_BUFFER_BYTES);
+                long bytes = cursor.encodedBytes();
+                if (bytes > MAX_CHUNK_BYTES && scan.size() > 1) {
+                    chunkLimit = scan.size() / 2;
+                    continue;
+                }
+                remainingLimit -= scan.size();
+                if (!scan.more() || remainingLimit == 0) return lastChunk(range, scan.more());
+                resumeAfter(cursor.lastKey(), scan.size());
+                chunkLimit = nextChunkLimit(bytes);
+                return new Chunk(new RangeResult(0, List.of(), false, 0, range), false);
+            }
         }
-        RangeResult result =
-                stateMachine.readPage(chunkQuery(Math.min(chunkLimit, remainingLimit)));
-        if (headerRevision == 0) pinRevision(result.revision());
-        returnedCount += result.kvs().size();
-        remainingLimit -= result.kvs().size();
-        if (!result.more()) return lastChunk(result, returnedCount);
-        byte[] lastKey = result.kvs().getLast().key();
-        nextKey = Arrays.copyOf(lastKey, lastKey.length + 1);
-        if (remainingLimit == 0) return lastChunk(result, returnedCount + countRemaining());
-        chunkLimit = nextChunkLimit(estimateBytes(result));
-        return new Chunk(new RangeResult(0, result.kvs(), false, 0), false);
     }
 
-    private void pinRevision(long revision) {
+    private void resumeAfter(byte[] lastKey, int chunkSize) {
+        if (lastKey.length > RangeScan.SMALL_KEY_BYTES) {
+            offset += chunkSize;
+        } else {
+            nextKey = Arrays.copyOf(lastKey, lastKey.length + 1);
+            offset = 0;
+        }
+    }
+
+    private void setRevision(long revision) {
         headerRevision = revision;
         if (readRevision <= 0) readRevision = revision;
     }
 
-    private Chunk lastChunk(RangeResult result, long totalCount) {
+    private Chunk lastChunk(@Nullable DeferredRange range, boolean more) {
+        RangeResult total = stateMachine.range(query(query.key(), 0, true));
+        if (headerRevision == 0) setRevision(total.revision());
         done = true;
         return new Chunk(
-                new RangeResult(headerRevision, result.kvs(), result.more(), totalCount), true);
+                new RangeResult(headerRevision, List.of(), more, total.count(), range), true);
     }
 
-    private RangeQuery chunkQuery(long limit) {
+    private RangeQuery query(byte[] key, long limit, boolean countOnly) {
         return new RangeQuery(
-                nextKey,
-                rangeEnd(),
+                key,
+                query.rangeEnd(),
                 limit,
                 readRevision,
                 query.order(),
                 query.sortTarget(),
                 query.keysOnly(),
-                query.countOnly(),
+                countOnly,
                 0,
                 0,
                 0,
                 0);
-    }
-
-    private byte[] rangeEnd() {
-        return query.rangeEnd();
-    }
-
-    private long countRemaining() {
-        RangeQuery remainderQuery = chunkQuery(0);
-        return stateMachine
-                .range(
-                        new RangeQuery(
-                                remainderQuery.key(),
-                                remainderQuery.rangeEnd(),
-                                0,
-                                readRevision,
-                                remainderQuery.order(),
-                                remainderQuery.sortTarget(),
-                                false,
-                                true,
-                                0,
-                                0,
-                                0,
-                                0))
-                .count();
     }
 
     /**
@@ -136,14 +139,6 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
         if (bytes < targetBytes / 2) return chunkLimit * 2;
         if (bytes > targetBytes * 2) return Math.max(1, chunkLimit / 2);
         return chunkLimit;
-    }
-
-    private static long estimateBytes(RangeResult result) {
-        long bytes = 0;
-        for (KeyValue kv : result.kvs()) {
-            bytes += kv.key().length + kv.value().length + KEY_VALUE_OVERHEAD_BYTES;
-        }
-        return bytes;
     }
 
     /**

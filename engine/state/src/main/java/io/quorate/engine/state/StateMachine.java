@@ -1,5 +1,10 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.mvcc.InlineBudget;
+import io.quorate.engine.state.mvcc.PinnedReader;
+import io.quorate.engine.state.model.DeferredRange;
+import io.quorate.engine.state.model.EtcdError;
+import java.util.function.Supplier;
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -231,8 +236,19 @@ public final class StateMachine implements AutoCloseable {
      *     applied position has then changed
      */
     public Result apply(Command command, Caller caller, LogPosition position) {
+        return load(apply(command, caller, position, Long.MAX_VALUE));
+    }
+
+    /**
+     * Like {@link #apply(Command, Caller, LogPosition)}, with a result of bounded size. The bound
+     * never affects the outcome of the command.
+     *
+     * @param inlineBytes the memory for the key-values in the result; the others are deferred (see
+     *     {@link #openReader}). 0 if nobody needs them or the counts of ranges
+     */
+    public Result apply(Command command, Caller caller, LogPosition position, long inlineBytes) {
         try {
-            Result result = dispatch(command, caller, position);
+            Result result = dispatch(command, caller, position, new InlineBudget(inlineBytes));
             publish(position);
             watches.onPublished();
             return result;
@@ -249,16 +265,16 @@ public final class StateMachine implements AutoCloseable {
         if (auth().enabled()) authorizer(caller).require(command);
     }
 
-    private Result dispatch(Command command, Caller caller, LogPosition position) {
+    private Result dispatch(Command command, Caller caller, LogPosition position, InlineBudget budget) {
         WriteTxn writer = components.writer();
         Membership membership = components.membership();
         AlarmStore alarms = components.alarms();
         WriteBatch batch = writer.batch();
         checkAllowed(command, caller);
         return switch (command) {
-            case Command.Put put -> writer.apply(put);
-            case Command.DeleteRange delete -> writer.apply(delete);
-            case Command.Txn txn -> writer.apply(txn);
+            case Command.Put put -> writer.apply(put, budget);
+            case Command.DeleteRange delete -> writer.apply(delete, budget);
+            case Command.Txn txn -> writer.apply(txn, budget);
             case Command.Compact compact -> compact(compact);
             case Command.LeaseGrant grant -> writer.apply(grant);
             case Command.LeaseRevoke revoke -> writer.apply(revoke);
@@ -464,7 +480,7 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Reads a range from the applied state.
+     * Reads a range from the applied state. The size of the result is not limited.
      *
      * @throws EtcdException if the revision is compacted or in the future
      */
@@ -480,7 +496,77 @@ public final class StateMachine implements AutoCloseable {
      * @throws EtcdException CANCELED if the request was canceled
      */
     public RangeResult range(RangeQuery query, BooleanSupplier isCanceled) {
-        return read((index, records) -> new ReadTxn(index, records).range(query), isCanceled);
+        return retryIfPinLost(
+                () -> range(query, Long.MAX_VALUE, isCanceled), result -> load(result, isCanceled));
+    }
+
+    /**
+     * Like {@link #range(RangeQuery, BooleanSupplier)}, with a result of bounded size.
+     *
+     * @param inlineBytes as for {@link #apply(Command, Caller, LogPosition, long)}
+     */
+    public RangeResult range(RangeQuery query, long inlineBytes, BooleanSupplier isCanceled) {
+        return read(
+                (index, records) ->
+                        new ReadTxn(index, records).range(query, new InlineBudget(inlineBytes)),
+                isCanceled);
+    }
+
+    /**
+     * Pins a revision, in order to read deferred ranges. The caller must close the reader.
+     *
+     * @param isCanceled whether the request was canceled
+     * @throws EtcdException COMPACTED if physical compaction has passed the revision
+     */
+    public PinnedReader openReader(long revision, BooleanSupplier isCanceled) {
+        RevisionPins.Pin pin = pins.pin(revision);
+        // A snapshot install that is in progress has missed this pin, so wait until it has ended.
+        seqLock.read(() -> pin);
+        return new PinnedReader(pin, store, () -> snapshot, isCanceled);
+    }
+
+    /**
+     * Pins all revisions that a future command can read, so that the deferred ranges in its result
+     * are still available when the proposer receives it. The caller must close the pin.
+     */
+    public RevisionPins.Pin pinReadableRevisions() {
+        return pins.pinAtLeast(compactRevision());
+    }
+
+    /**
+     * Returns a result with its deferred key-values loaded. The memory is not limited.
+     *
+     * @throws EtcdException COMPACTED if they are no longer available
+     */
+    public Result load(Result result) {
+        long revision = result.deferredRevision();
+        if (revision == DeferredRange.NONE) return result;
+        try (PinnedReader reader = openReader(revision, NEVER_CANCELED)) {
+            return reader.load(result);
+        }
+    }
+
+    /** Like {@link #load(Result)}, for a range. */
+    public RangeResult load(RangeResult result, BooleanSupplier isCanceled) {
+        if (result.deferred() == null) return result;
+        try (PinnedReader reader = openReader(result.deferredRevision(), isCanceled)) {
+            return reader.load(result);
+        }
+    }
+
+    /**
+     * Runs a read and then a function that pins its deferred ranges. Repeats both if a compaction or
+     * a snapshot install came in between.
+     */
+    public static <T, R> R retryIfPinLost(Supplier<T> read, Function<T, R> pinnedRead) {
+        while (true) {
+            T result = read.get();
+            try {
+                return pinnedRead.apply(result);
+            } catch (EtcdException e) {
+                if (e.error() != EtcdError.COMPACTED) throw e;
+            }
+        }
     }
 
     /**
@@ -492,12 +578,6 @@ public final class StateMachine implements AutoCloseable {
         return read((index, records) -> query.apply(new KeyScan(index, records)));
     }
 
-    /** Reads one page of a range. The count in the result covers only that page. */
-    RangeResult readPage(RangeQuery query) {
-        return read(
-                (index, records) -> new ReadTxn(index, records).readPage(query), NEVER_CANCELED);
-    }
-
     /**
      * Runs a read-only transaction (see {@link RequestValidator#isReadOnly}) against the applied
      * state.
@@ -506,6 +586,16 @@ public final class StateMachine implements AutoCloseable {
      * @throws IllegalArgumentException if the transaction is not read-only
      */
     public Result.Txn txn(Command.Txn readOnlyTxn) {
+        return retryIfPinLost(
+                () -> txn(readOnlyTxn, Long.MAX_VALUE), result -> (Result.Txn) load(result));
+    }
+
+    /**
+     * Like {@link #txn(Command.Txn)}, with a result of bounded size.
+     *
+     * @param inlineBytes as for {@link #apply(Command, Caller, LogPosition, long)}
+     */
+    public Result.Txn txn(Command.Txn readOnlyTxn, long inlineBytes) {
         if (!RequestValidator.isReadOnly(readOnlyTxn)) {
             throw new IllegalArgumentException("a transaction with writes must be proposed");
         }
@@ -513,7 +603,7 @@ public final class StateMachine implements AutoCloseable {
             ReadTxn readTxn = new ReadTxn(index, records);
             TxnPlan plan = TxnPlan.choose(readTxn, readOnlyTxn);
             plan.check(readTxn, components.leases()::exists);
-            return plan.executeReadOnly(readTxn);
+            return plan.executeReadOnly(readTxn, new InlineBudget(inlineBytes));
         });
     }
 

@@ -1,5 +1,7 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.mvcc.InlineBudget;
+import io.quorate.engine.state.model.RangeResult;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.state.command.Command;
@@ -45,6 +47,8 @@ import java.util.Objects;
  * from the store.
  */
 final class WriteTxn {
+    private static final RangeResult NOT_REQUESTED = new RangeResult(0, List.of(), false, 0);
+
     /** The heap size of a change without its record: batch operation, cache slot, watch event. */
     private static final int CHANGE_OVERHEAD_BYTES = 256;
 
@@ -130,29 +134,29 @@ final class WriteTxn {
         history.onCommitted();
     }
 
-    Result.Put apply(Command.Put put) {
+    Result.Put apply(Command.Put put, InlineBudget budget) {
         try (RecordReader records = newRecordReader()) {
             TxnPlan.checkPut(newReadTxn(records), leases::exists, put, List.of());
-            Result.Put result = put(put, records);
+            Result.Put result = put(put, records, budget);
             endCommand();
             return result;
         }
     }
 
-    Result.DeleteRange apply(Command.DeleteRange delete) {
+    Result.DeleteRange apply(Command.DeleteRange delete, InlineBudget budget) {
         try (RecordReader records = newRecordReader()) {
-            Result.DeleteRange result = delete(delete, records);
+            Result.DeleteRange result = delete(delete, records, budget);
             endCommand();
             return result;
         }
     }
 
-    Result.Txn apply(Command.Txn txn) {
+    Result.Txn apply(Command.Txn txn, InlineBudget budget) {
         try (RecordReader records = newRecordReader()) {
             ReadTxn readTxn = newReadTxn(records);
             TxnPlan plan = TxnPlan.choose(readTxn, txn);
             plan.check(readTxn, leases::exists);
-            List<Result.OpResult> results = execute(plan, records);
+            List<Result.OpResult> results = execute(plan, records, budget);
             Result.Txn result = new Result.Txn(newRevision(), plan.succeeded(), results);
             endCommand();
             return result;
@@ -262,36 +266,38 @@ final class WriteTxn {
     @SuppressWarnings("NullAway") // an unpublished snapshot has no position, and reads never use it
     private ReadTxn newReadTxn(RecordReader records) {
         return new ReadTxn(
-                new IndexSnapshot(index.root(), newRevision(), compactRevision, null), records);
+                new IndexSnapshot(index.root(), newRevision(), compactRevision, null), nextSubRevision, records);
     }
 
-    private List<Result.OpResult> execute(TxnPlan plan, RecordReader records) {
+    private List<Result.OpResult> execute(TxnPlan plan, RecordReader records, InlineBudget budget) {
         List<Result.OpResult> results = new ArrayList<>(plan.ops().size());
         int nestedIndex = 0;
         for (Command.Op op : plan.ops()) {
             results.add(
                     switch (op) {
                         case Command.RangeOp(RangeQuery query) ->
-                                new Result.RangeOpResult(newReadTxn(records).range(query));
+                                new Result.RangeOpResult(newReadTxn(records).range(query, budget));
                         case Command.PutOp(Command.Put put) ->
-                                new Result.PutOpResult(put(put, records));
+                                new Result.PutOpResult(put(put, records, budget));
                         case Command.DeleteRangeOp(Command.DeleteRange delete) ->
-                                new Result.DeleteRangeOpResult(delete(delete, records));
+                                new Result.DeleteRangeOpResult(delete(delete, records, budget));
                         case Command.TxnOp ignored ->
-                                executeNested(plan.nested().get(nestedIndex++), records);
+                                executeNested(plan.nested().get(nestedIndex++), records, budget);
                         case Command.EmptyOp ignored -> throw TxnPlan.emptyOpException();
                     });
         }
         return results;
     }
 
-    private Result.OpResult executeNested(TxnPlan plan, RecordReader records) {
-        return new Result.TxnOpResult(new Result.Txn(0, plan.succeeded(), execute(plan, records)));
+    private Result.OpResult executeNested(TxnPlan plan, RecordReader records, InlineBudget budget) {
+        return new Result.TxnOpResult(new Result.Txn(0, plan.succeeded(), execute(plan, records, budget)));
     }
 
-    private Result.Put put(Command.Put put, RecordReader records) {
+    private Result.Put put(Command.Put put, RecordReader records, InlineBudget budget) {
+        RangeResult previous =
+                put.prevKv() ? newReadTxn(records).range(RangeQuery.single(put.key()), budget) : NOT_REQUESTED;
         KeyValue previousKv = null;
-        if (put.prevKv() || put.ignoreValue() || put.ignoreLease()) {
+        if (put.ignoreValue() || put.ignoreLease()) {
             ReadTxn readTxn = newReadTxn(records);
             IndexEntry previousEntry = readTxn.current(put.key());
             if (previousEntry != null) previousKv = readTxn.load(previousEntry);
@@ -301,7 +307,7 @@ final class WriteTxn {
         long lease = put.ignoreLease() ? requireNonNull(previousKv).lease() : put.lease();
         prepareChange();
         index.put(put.key(), newestEntry -> newVersion(put.key(), newestEntry, value, lease));
-        return new Result.Put(newRevision(), put.prevKv() ? previousKv : null);
+        return new Result.Put(newRevision(), previous.kvs().isEmpty() ? null : previous.kvs().getFirst(), previous.deferred());
     }
 
     private IndexEntry newVersion(
@@ -325,15 +331,14 @@ final class WriteTxn {
                         record));
     }
 
-    private Result.DeleteRange delete(Command.DeleteRange delete, RecordReader records) {
+    private Result.DeleteRange delete(Command.DeleteRange delete, RecordReader records, InlineBudget budget) {
         ReadTxn readTxn = newReadTxn(records);
-        KeyRange range = KeyRange.of(delete.key(), delete.rangeEnd());
-        List<KeyValue> previousKvs = List.of();
-        if (delete.prevKv()) {
-            previousKvs = readTxn.current(range).stream().map(readTxn::load).toList();
-        }
-        long count = delete(range);
-        return new Result.DeleteRange(newRevision(), count, previousKvs);
+        RangeResult previous =
+                delete.prevKv()
+                        ? readTxn.range(RangeQuery.range(delete.key(), delete.rangeEnd()), budget)
+                        : NOT_REQUESTED;
+        long count = delete(KeyRange.of(delete.key(), delete.rangeEnd()));
+        return new Result.DeleteRange(newRevision(), count, previous.kvs(), previous.deferred());
     }
 
     /** Deletes the live keys of a range, and returns their number. */

@@ -63,6 +63,9 @@ import java.util.function.Supplier;
 public final class ApplyLoop implements EventLoop {
     private static final long SPILL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** The key-values of a larger result are deferred, and read by the proposer's thread. */
+    private static final long INLINE_RESULT_BYTES = 4 << 10;
+
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateMachine state;
@@ -410,7 +413,8 @@ public final class ApplyLoop implements EventLoop {
         long start = nanoTime.getAsLong();
         boolean withinQuota = quota.admits(command, state.uncommittedBytes());
         try {
-            Result result = state.apply(command, request.caller(), position);
+            long inlineBytes = proposal == null ? 0 : INLINE_RESULT_BYTES;
+            Result result = state.apply(command, request.caller(), position, inlineBytes);
             lessor.onApplied(command);
             authentication.onApplied(command, result);
             observer.onApplied(command, result, nanoTime.getAsLong() - start);

@@ -87,7 +87,7 @@ public final class LogReplayer {
         try {
             Command command =
                     ApplyLoop.effectiveCommand(entry, request, new EtcdCompatibility(state), false);
-            state.apply(command, request.caller(), position);
+            state.apply(command, request.caller(), position, /* inlineBytes= */ 0);
         } catch (EtcdException e) {
             // The command was also rejected when it was first applied.
         }

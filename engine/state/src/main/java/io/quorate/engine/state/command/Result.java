@@ -1,5 +1,6 @@
 package io.quorate.engine.state.command;
 
+import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.Permission;
@@ -16,20 +17,63 @@ public sealed interface Result {
     long revision();
 
     /**
-     * The result of a put. {@code previous} is null if it was not requested or the key did not
-     * exist.
+     * Returns the oldest revision of the deferred ranges in this result, or {@link
+     * DeferredRange#NONE} if it has none.
      */
-    record Put(long revision, @Nullable KeyValue previous) implements Result {}
+    default long deferredRevision() {
+        return DeferredRange.NONE;
+    }
 
-    /** The result of a deletion. {@code previous} is empty if it was not requested. */
-    record DeleteRange(long revision, long deletedCount, List<KeyValue> previous)
-            implements Result {}
+    /**
+     * The result of a put.
+     *
+     * @param previous null if it was not requested, is deferred, or the key did not exist
+     */
+    record Put(long revision, @Nullable KeyValue previous, @Nullable DeferredRange deferred)
+            implements Result {
+        public Put(long revision, @Nullable KeyValue previous) {
+            this(revision, previous, null);
+        }
+
+        @Override
+        public long deferredRevision() {
+            return deferred == null ? DeferredRange.NONE : deferred.revision();
+        }
+    }
+
+    /**
+     * The result of a deletion.
+     *
+     * @param previous empty if it was not requested or is deferred
+     */
+    record DeleteRange(
+            long revision,
+            long deletedCount,
+            List<KeyValue> previous,
+            @Nullable DeferredRange deferred)
+            implements Result {
+        public DeleteRange(long revision, long deletedCount, List<KeyValue> previous) {
+            this(revision, deletedCount, previous, null);
+        }
+
+        @Override
+        public long deferredRevision() {
+            return deferred == null ? DeferredRange.NONE : deferred.revision();
+        }
+    }
 
     /**
      * The result of a transaction, with one result per operation of the executed branch. The
      * revision of a nested transaction is 0, because etcd leaves its header empty.
      */
-    record Txn(long revision, boolean succeeded, List<OpResult> results) implements Result {}
+    record Txn(long revision, boolean succeeded, List<OpResult> results) implements Result {
+        @Override
+        public long deferredRevision() {
+            long oldest = DeferredRange.NONE;
+            for (OpResult result : results) oldest = Math.min(oldest, result.deferredRevision());
+            return oldest;
+        }
+    }
 
     record Compact(long revision) implements Result {}
 
@@ -67,7 +111,17 @@ public sealed interface Result {
     record V2Write(long revision, V2Result result) implements Result {}
 
     /** The result of an operation in a transaction. */
-    sealed interface OpResult {}
+    sealed interface OpResult {
+        /** See {@link Result#deferredRevision}. */
+        default long deferredRevision() {
+            return switch (this) {
+                case RangeOpResult(var range) -> range.deferredRevision();
+                case PutOpResult(var put) -> put.deferredRevision();
+                case DeleteRangeOpResult(var delete) -> delete.deferredRevision();
+                case TxnOpResult(var txn) -> txn.deferredRevision();
+            };
+        }
+    }
 
     record RangeOpResult(RangeResult range) implements OpResult {}
 

@@ -47,6 +47,26 @@ public record RangeQuery(
         return order == Order.NONE || (sortTarget == SortTarget.KEY && order == Order.ASCEND);
     }
 
+    /** Returns whether the index is scanned backward. */
+    public boolean hasDescendingKeyOrder() {
+        return sortTarget == SortTarget.KEY && order == Order.DESCEND;
+    }
+
+    /** Returns whether the result is in an order that the index does not provide. */
+    public boolean needsSort() {
+        return sortTarget != SortTarget.KEY;
+    }
+
+    /** Returns whether a key passes the revision filters. */
+    public boolean passesFilters(long createRevision, long modRevision) {
+        return isWithinBounds(modRevision, minModRevision, maxModRevision)
+                && isWithinBounds(createRevision, minCreateRevision, maxCreateRevision);
+    }
+
+    private static boolean isWithinBounds(long revision, long min, long max) {
+        return (max == 0 || revision <= max) && (min == 0 || revision >= min);
+    }
+
     public boolean hasRevisionFilters() {
         return minModRevision != 0
                 || maxModRevision != 0

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.mvcc;
 
+import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
@@ -14,8 +15,6 @@ import io.quorate.engine.state.schema.KeyValueCodec;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 
 /** A read transaction on one consistent snapshot of the key index. Not thread-safe. */
@@ -25,7 +24,16 @@ public final class ReadTxn {
     private final IndexSnapshot snapshot;
     private final RecordReader recordReader;
 
+    /** The number of changes so far if the snapshot's revision is incomplete, and otherwise 0. */
+    private final int nextSubRevision;
+
     public ReadTxn(IndexSnapshot snapshot, RecordReader recordReader) {
+        this(snapshot, 0, recordReader);
+    }
+
+    /** Creates a transaction for a command that has made {@code nextSubRevision} changes. */
+    public ReadTxn(IndexSnapshot snapshot, int nextSubRevision, RecordReader recordReader) {
+        this.nextSubRevision = nextSubRevision;
         this.snapshot = snapshot;
         this.recordReader = recordReader;
     }
@@ -40,48 +48,38 @@ public final class ReadTxn {
         return newest == null || newest.tombstone() ? null : newest;
     }
 
-    /** Returns the current versions of all keys in a range, in key order. */
-    public List<IndexEntry> current(KeyRange range) {
-        return collectVisibleEntries(range, snapshot.revision(), Long.MAX_VALUE, false);
-    }
-
     public KeyValue load(IndexEntry entry) {
         return load(entry, snapshot.revision());
     }
 
-    public RangeResult range(RangeQuery query) {
+    /** Reads a range. Its key-values are deferred if they exceed the budget or must be sorted. */
+    public RangeResult range(RangeQuery query, InlineBudget budget) {
         long revision = readRevision(query.revision());
+        if (budget.skipsReads()) return defer(query, revision, 0);
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
         if (query.countOnly()) {
             return new RangeResult(snapshot.revision(), List.of(), false, count(range, revision));
         }
-        List<IndexEntry> entries =
-                collectVisibleEntries(
-                        range, revision, fetchLimit(query), isDescendingKeyOrder(query));
-        long count = fetchedWholeRange(query, entries) ? entries.size() : count(range, revision);
-        return toResult(query, revision, entries, count);
+        if (query.needsSort()) return defer(query, revision, count(range, revision));
+        Collector collector = new Collector(query, revision, budget);
+        if (query.hasDescendingKeyOrder()) range.descend(snapshot.root(), collector);
+        else range.ascend(snapshot.root(), collector);
+        if (revision < snapshot.revision()) recordReader.checkNotCompacted(revision);
+        if (collector.overBudget) return defer(query, revision, count(range, revision));
+        List<KeyValue> kvs = new ArrayList<>(collector.entries.size());
+        for (IndexEntry entry : collector.entries) {
+            kvs.add(query.keysOnly() ? withoutValue(entry) : load(entry, revision));
+        }
+        long count = collector.more ? count(range, revision) : collector.count;
+        return new RangeResult(snapshot.revision(), kvs, collector.more, count);
     }
 
-    /**
-     * Like {@link #range}, for callers that read a range in pages. The count covers only the keys
-     * that were fetched, because counting the rest of the range at a past revision would scan it
-     * again for every page.
-     */
-    public RangeResult readPage(RangeQuery query) {
-        long revision = readRevision(query.revision());
-        KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
-        List<IndexEntry> entries =
-                collectVisibleEntries(
-                        range, revision, fetchLimit(query), isDescendingKeyOrder(query));
-        return toResult(query, revision, entries, entries.size());
-    }
-
-    private RangeResult toResult(
-            RangeQuery query, long revision, List<IndexEntry> entries, long count) {
-        if (query.hasRevisionFilters()) entries.removeIf(entry -> !passesFilters(entry, query));
-        boolean more = query.limit() > 0 && entries.size() > query.limit();
-        List<KeyValue> kvs = toKeyValues(entries, query, revision);
-        return new RangeResult(snapshot.revision(), kvs, more, count);
+    private RangeResult defer(RangeQuery query, long revision, long count) {
+        DeferredRange deferred =
+                revision == snapshot.revision() && nextSubRevision > 0
+                        ? new DeferredRange(query, revision, nextSubRevision, 0, 0)
+                        : new DeferredRange(query, revision + 1, 0, 0, 0);
+        return new RangeResult(snapshot.revision(), List.of(), false, count, deferred);
     }
 
     /**
@@ -171,106 +169,6 @@ public final class ReadTxn {
         return new KeyValueCodec().read(recordReader.read(entry, snapshot.revision()));
     }
 
-    private List<IndexEntry> collectVisibleEntries(
-            KeyRange range, long revision, long limit, boolean descending) {
-        List<IndexEntry> entries = new ArrayList<>();
-        boolean historical = revision < snapshot.revision();
-        KeyIndex.Visitor visitor =
-                newest -> {
-                    IndexEntry visibleVersion = newest;
-                    if (historical) visibleVersion = newest.visibleAt(revision);
-                    else if (newest.tombstone()) visibleVersion = null;
-                    if (visibleVersion != null) entries.add(visibleVersion);
-                    return entries.size() < limit;
-                };
-        if (descending) range.descend(snapshot.root(), visitor);
-        else range.ascend(snapshot.root(), visitor);
-        if (historical) recordReader.checkNotCompacted(revision);
-        return entries;
-    }
-
-    /**
-     * Returns how many keys to fetch: one more than the limit, to detect truncation, or all keys if
-     * they must be filtered or sorted first.
-     */
-    private static long fetchLimit(RangeQuery query) {
-        boolean inOrder = query.hasDefaultOrder() || isDescendingKeyOrder(query);
-        if (query.limit() <= 0 || query.hasRevisionFilters() || !inOrder) return Long.MAX_VALUE;
-        return query.limit() == Long.MAX_VALUE ? query.limit() : query.limit() + 1;
-    }
-
-    /**
-     * Returns whether the query specifies descending key order, which needs no sort because the
-     * index can be scanned backward.
-     */
-    private static boolean isDescendingKeyOrder(RangeQuery query) {
-        return query.sortTarget() == RangeQuery.SortTarget.KEY
-                && query.order() == RangeQuery.Order.DESCEND;
-    }
-
-    private static boolean fetchedWholeRange(RangeQuery query, List<IndexEntry> entries) {
-        return entries.size() < fetchLimit(query);
-    }
-
-    private static boolean passesFilters(IndexEntry entry, RangeQuery query) {
-        return isWithinBounds(entry.mainRevision, query.minModRevision(), query.maxModRevision())
-                && isWithinBounds(
-                        entry.createRevision(),
-                        query.minCreateRevision(),
-                        query.maxCreateRevision());
-    }
-
-    private static boolean isWithinBounds(long revision, long min, long max) {
-        return (max == 0 || revision <= max) && (min == 0 || revision >= min);
-    }
-
-    /** Sorts the entries and applies the limit, and then loads only the remaining records. */
-    private List<KeyValue> toKeyValues(List<IndexEntry> entries, RangeQuery query, long revision) {
-        if (query.sortTarget() == RangeQuery.SortTarget.VALUE) {
-            return toKeyValuesSortedByValue(entries, query, revision);
-        }
-        Comparator<IndexEntry> order = comparator(query);
-        if (order != null) entries.sort(order);
-        int size = applyLimit(entries.size(), query.limit());
-        List<KeyValue> kvs = new ArrayList<>(size);
-        for (int i = 0; i < size; i++) {
-            IndexEntry entry = entries.get(i);
-            kvs.add(query.keysOnly() ? withoutValue(entry) : load(entry, revision));
-        }
-        return kvs;
-    }
-
-    private List<KeyValue> toKeyValuesSortedByValue(
-            List<IndexEntry> entries, RangeQuery query, long revision) {
-        List<KeyValue> kvs = new ArrayList<>(entries.size());
-        for (IndexEntry entry : entries) kvs.add(load(entry, revision));
-        Comparator<KeyValue> ascending = (a, b) -> Arrays.compareUnsigned(a.value(), b.value());
-        kvs.sort(query.order() == RangeQuery.Order.DESCEND ? ascending.reversed() : ascending);
-        kvs = kvs.subList(0, applyLimit(kvs.size(), query.limit()));
-        if (query.keysOnly()) kvs.replaceAll(ReadTxn::withoutValue);
-        return kvs;
-    }
-
-    private static int applyLimit(int size, long limit) {
-        return limit > 0 && limit < size ? (int) limit : size;
-    }
-
-    /**
-     * Returns the comparator for a query, or null if the entries are already in order. Ties stay in
-     * key order.
-     */
-    private static @Nullable Comparator<IndexEntry> comparator(RangeQuery query) {
-        Comparator<IndexEntry> ascending =
-                switch (query.sortTarget()) {
-                    case KEY, VALUE -> null;
-                    case VERSION -> Comparator.comparingLong(IndexEntry::version);
-                    case CREATE -> Comparator.comparingLong(IndexEntry::createRevision);
-                    case MOD -> Comparator.comparingLong(entry -> entry.mainRevision);
-                };
-        if (ascending == null) return null;
-        return query.order() == RangeQuery.Order.DESCEND ? ascending.reversed() : ascending;
-    }
-
     private KeyValue load(IndexEntry entry, long revision) {
         return KeyValueCodec.decode(entry, recordReader.read(entry, revision));
     }
@@ -284,8 +182,34 @@ public final class ReadTxn {
                 entry.key, entry.createRevision(), entry.mainRevision, entry.version(), EMPTY, 0);
     }
 
-    private static KeyValue withoutValue(KeyValue kv) {
-        return new KeyValue(
-                kv.key(), kv.createRevision(), kv.modRevision(), kv.version(), EMPTY, kv.lease());
+    /** Collects the entries of a result, until the limit or the budget is exceeded. */
+    private static final class Collector implements KeyIndex.Visitor {
+        private final RangeQuery query;
+        private final long revision;
+        private final InlineBudget budget;
+
+        final List<IndexEntry> entries = new ArrayList<>();
+        long count;
+        boolean more;
+        boolean overBudget;
+
+        Collector(RangeQuery query, long revision, InlineBudget budget) {
+            this.query = query;
+            this.revision = revision;
+            this.budget = budget;
+        }
+
+        @Override
+        public boolean visit(IndexEntry newest) {
+            IndexEntry entry = newest.visibleAt(revision);
+            if (entry == null) return true;
+            count++;
+            if (!query.passesFilters(entry.createRevision(), entry.mainRevision)) return true;
+            more = query.limit() > 0 && entries.size() == query.limit();
+            if (more) return false;
+            int bytes = query.keysOnly() ? entry.key.length : entry.recordBytes();
+            overBudget = !budget.take(bytes + InlineBudget.KEY_VALUE_OVERHEAD_BYTES);
+            return !overBudget && entries.add(entry);
+        }
     }
 }

@@ -36,6 +36,11 @@ public final class RevisionPins {
         return pin;
     }
 
+    /** Pins the oldest revision from the given one onward that is still available. */
+    public synchronized Pin pinAtLeast(long revision) {
+        return pin(Math.max(revision, oldestRevision));
+    }
+
     /** Returns the number of pins that are neither closed nor revoked. */
     public synchronized int count() {
         return pins.size();

@@ -82,13 +82,13 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
      *
      * @throws IllegalArgumentException if the plan contains any other operation
      */
-    public Result.Txn executeReadOnly(ReadTxn readTxn) {
+    public Result.Txn executeReadOnly(ReadTxn readTxn, InlineBudget budget) {
         List<Result.OpResult> results = new ArrayList<>(ops.size());
         for (Command.Op op : ops) {
             if (!(op instanceof Command.RangeOp(RangeQuery query))) {
                 throw new IllegalArgumentException("a transaction with writes must be proposed");
             }
-            results.add(new Result.RangeOpResult(readTxn.range(query)));
+            results.add(new Result.RangeOpResult(readTxn.range(query, budget)));
         }
         return new Result.Txn(readTxn.revision(), succeeded, results);
     }

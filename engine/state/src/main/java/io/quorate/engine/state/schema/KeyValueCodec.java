@@ -68,6 +68,28 @@ public final class KeyValueCodec {
         return encode(key, 0, 0, 0, EMPTY, 0);
     }
 
+    /** Returns the length of an entry's record with an empty value and the given lease. */
+    public static int sizeWithoutValue(IndexEntry entry, long lease) {
+        return bytesFieldSize(entry.key)
+                + varintFieldSize(entry.createRevision())
+                + varintFieldSize(entry.mainRevision)
+                + varintFieldSize(entry.version())
+                + varintFieldSize(lease);
+    }
+
+    /** Returns the tag and the length of a length-delimited field with a number from 1 to 15. */
+    public static byte[] fieldHeader(int fieldNumber, long length) {
+        byte[] header = new byte[1 + varintSize(length)];
+        header[0] = (byte) (fieldNumber << 3 | 2);
+        putVarint(header, 1, length);
+        return header;
+    }
+
+    /** Returns the size of a length-delimited field, including its {@link #fieldHeader}. */
+    public static int fieldSize(int length) {
+        return 1 + varintSize(length) + length;
+    }
+
     public static KeyValue decode(byte[] record) {
         return new KeyValueCodec().read(record).keyValue();
     }
