@@ -794,6 +794,11 @@ public final class StateMachine implements AutoCloseable {
         return components.leases().get(id);
     }
 
+    /** Returns the number of leases. */
+    public int leaseCount() {
+        return components.leases().count();
+    }
+
     /** Returns all leases, in no particular order. */
     public List<Lease> leases() {
         return components.leases().all();

@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.model.Caller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.engine.state.command.Command;
@@ -130,7 +131,7 @@ class ModelTest {
         log.add(command);
         LogPosition position = new LogPosition(log.size(), 1);
         Object expected = resultOrError(() -> model.apply(command));
-        Object actual = resultOrError(() -> state.apply(command, position));
+        Object actual = resultOrError(() -> state.load(state.apply(command, Caller.ANONYMOUS, position, inlineBytes())));
         assertSameOutcome(expected, actual, () -> DeepToString.of(command));
         assertEquals(position, state.applied());
         assertEquals(model.revision(), state.revision());
@@ -154,8 +155,13 @@ class ModelTest {
         RangeQuery query = requestGenerator.query(model);
         assertSameOutcome(
                 resultOrError(() -> model.range(query)),
-                resultOrError(() -> state.range(query)),
+                resultOrError(() -> state.load(state.range(query, inlineBytes(), () -> false), () -> false)),
                 () -> DeepToString.of(query));
+    }
+
+    /** Returns a limit at which some results are deferred and some are not. */
+    private long inlineBytes() {
+        return random.nextBoolean() ? Long.MAX_VALUE : 1 + random.nextInt(500);
     }
 
     private void hashAndCompare() {
@@ -184,7 +190,8 @@ class ModelTest {
         openStateMachine();
         for (long index = store.applied().index() + 1; index <= log.size(); index++) {
             LogPosition position = new LogPosition(index, 1);
-            resultOrError(() -> state.apply(log.get((int) position.index() - 1), position));
+            Command command = log.get((int) index - 1);
+            resultOrError(() -> state.apply(command, Caller.ANONYMOUS, position, 0));
         }
         assertEquals(model.revision(), state.revision(), "revision after a crash");
         assertLeasesMatchModel();

@@ -1,5 +1,7 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.KeyValue;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.range;
@@ -43,8 +45,16 @@ class RangeStreamTest {
 
     private List<RangeStream.Chunk> readChunks(Requests.QueryBuilder query, long targetBytes) {
         List<RangeStream.Chunk> chunks = new ArrayList<>();
-        fixture.state.rangeStream(query.build(), targetBytes).forEachRemaining(chunks::add);
+        fixture.state.rangeStream(query.build(), targetBytes).forEachRemaining(chunk -> chunks.add(load(chunk)));
         return chunks;
+    }
+
+    private RangeStream.Chunk load(RangeStream.Chunk chunk) {
+        RangeResult result = chunk.result();
+        List<KeyValue> kvs = fixture.state.load(result, () -> false).kvs();
+        return new RangeStream.Chunk(
+                new RangeResult(result.revision(), kvs, result.more(), result.count()),
+                chunk.last());
     }
 
     private static List<Integer> chunkSizes(List<RangeStream.Chunk> chunks) {
@@ -98,7 +108,7 @@ class RangeStreamTest {
         stream.next();
         fixture.apply(Requests.delete("k", "l"));
         fixture.apply(put("k0105", "new"));
-        RangeStream.Chunk chunk = stream.next();
+        RangeStream.Chunk chunk = load(stream.next());
         assertEquals("k010", text(chunk.result().kvs().getFirst().key()));
         while (!chunk.last()) chunk = stream.next();
         assertEquals(KEY_COUNT + 1, chunk.result().revision());
@@ -124,6 +134,14 @@ class RangeStreamTest {
         assertEquals(1, chunks.size());
         assertEquals(KEY_COUNT, chunks.getFirst().result().count());
         assertEquals(KEY_COUNT + 1, chunks.getFirst().result().revision());
+    }
+
+    @Test
+    void resumesAfterKeysThatAreTooLongToRetain() {
+        for (int i = 0; i < KEY_COUNT; i += 2) fixture.put("k%03d".formatted(i) + "x".repeat(3000), "");
+        List<KeyValue> kvs =
+                readChunks(all(), 1).stream().flatMap(chunk -> chunk.result().kvs().stream()).toList();
+        assertEquals(DeepToString.of(fixture.range(all()).kvs()), DeepToString.of(kvs));
     }
 
     @Test

@@ -63,6 +63,10 @@ public final class LeaseStore {
         return Optional.ofNullable(leasesById.get(id));
     }
 
+    public int count() {
+        return leasesById.size();
+    }
+
     public List<Lease> all() {
         return new ArrayList<>(leasesById.values());
     }

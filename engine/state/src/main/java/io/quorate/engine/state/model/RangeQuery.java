@@ -39,6 +39,11 @@ public record RangeQuery(
                 key, rangeEnd, 0, 0, Order.NONE, SortTarget.KEY, false, false, 0, 0, 0, 0);
     }
 
+    /** Returns this query without values. */
+    public RangeQuery withKeysOnly() {
+        return new RangeQuery(key, rangeEnd, limit, revision, order, sortTarget, true, countOnly, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision);
+    }
+
     /**
      * Returns whether the keys can be fetched in index order. As in etcd, this includes the order
      * NONE with a sort target other than KEY, for which the limit is applied before sorting.

@@ -149,7 +149,7 @@ public final class RangeCursor {
         }
         do {
             if (sorted.isEmpty()) sorted = sorter.select(last);
-        } while (scan.reader.read((root, records) -> visitSorted(root, records, visitor)));
+        } while (scan.reader().read((root, records) -> visitSorted(root, records, visitor)));
     }
 
     /** Visits the sorted keys, and returns whether another pass is needed. */

@@ -30,7 +30,7 @@ public final class RangeScan {
     /** What visiting a key counts toward {@link #SLICE_BYTES}. */
     private static final int VISIT_BYTES = 1024;
 
-    final PinnedReader reader;
+    private final PinnedReader reader;
     private final DeferredRange range;
 
     // Set once, by the factory method.
@@ -73,6 +73,10 @@ public final class RangeScan {
     /** Returns whether the limit truncates the result. */
     public boolean more() {
         return query().limit() > 0 && matches > query().limit();
+    }
+
+    public PinnedReader reader() {
+        return reader;
     }
 
     public RangeQuery query() {
@@ -184,16 +188,15 @@ public final class RangeScan {
                             : new KeySpan(keys.from(), keys.to());
             KeyIndex.Visitor step = newest -> visit(newest, records);
             sliceBytes = 0;
-            boolean reachedEnd;
             if (query().hasDescendingKeyOrder()) {
                 byte[] to = lastKey == null ? span.to() : lastKey;
-                reachedEnd = KeyIndex.descend(root, span.from(), to, step);
+                new KeyRange(span.from(), to, false).descend(root, step);
             } else {
                 byte[] from =
                         lastKey == null ? span.from() : Arrays.copyOf(lastKey, lastKey.length + 1);
-                reachedEnd = KeyIndex.ascend(root, from, span.to(), step);
+                new KeyRange(from, span.to(), false).ascend(root, step);
             }
-            return !reachedEnd && !stopped;
+            return !stopped && sliceBytes >= SLICE_BYTES;
         }
 
         private boolean visit(IndexEntry newest, RecordReader records) {

@@ -71,7 +71,7 @@ final class RangeSorter {
     }
 
     private byte[] readValue(Item item) {
-        return scan.reader.read((root, records) -> value(scan.get(root, item.key), records));
+        return scan.reader().read((root, records) -> value(scan.get(root, item.key), records));
     }
 
     private byte[] value(IndexEntry entry, RecordReader records) {

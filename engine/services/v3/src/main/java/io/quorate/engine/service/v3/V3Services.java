@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3;
 
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -118,15 +120,15 @@ public final class V3Services {
             MetricRegistry metrics,
             ScheduledExecutorService timer) {
         Responses responses = new Responses(node);
+        ResponseStreamer streamer = new ResponseStreamer(node.state(), responses, node.memory().responses(), System::nanoTime);
         LockQueue lockQueue = new LockQueue(node, authenticator, settings.maxTxnOps());
         return List.of(
-                new KvService(
+                StreamedResponse.allowIn(new KvService(
                                 node,
                                 authenticator,
                                 settings,
                                 responses,
-                                new ReadMetrics(metrics, System::nanoTime))
-                        .bindService(),
+streamer, new ReadMetrics(metrics, System::nanoTime)).bindService()),
                 new ClusterService(node, authenticator, responses, InstantSource.system())
                         .bindService(),
                 new MaintenanceService(node, authenticator, settings, responses, metrics)
@@ -141,7 +143,7 @@ public final class V3Services {
                                 timer,
                                 RandomGenerator.getDefault())
                         .bindService(),
-                new LeaseService(node, authenticator, responses).bindService(),
+                StreamedResponse.allowIn(new LeaseService(node, authenticator, responses, streamer).bindService()),
                 new AuthService(
                                 node,
                                 authenticator,
@@ -149,6 +151,6 @@ public final class V3Services {
                                 responses)
                         .bindService(),
                 new LockService(lockQueue, responses).bindService(),
-                new ElectionService(node, lockQueue, responses).bindService());
+                StreamedResponse.allowIn(new ElectionService(node, lockQueue, responses, streamer).bindService()));
     }
 }

@@ -1,5 +1,9 @@
 package io.quorate.engine.service.v3.concurrency;
 
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.service.v3.service.UnaryCalls;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -43,11 +47,13 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Node node;
     private final LockQueue lockQueue;
     private final Responses responses;
+    private final ResponseStreamer streamer;
 
-    public ElectionService(Node node, LockQueue lockQueue, Responses responses) {
+    public ElectionService(Node node, LockQueue lockQueue, Responses responses, ResponseStreamer streamer) {
         this.node = node;
         this.lockQueue = lockQueue;
         this.responses = responses;
+        this.streamer = streamer;
     }
 
     /** Joins an election and responds once the caller is elected. */
@@ -159,17 +165,25 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     /** Returns the key of the current leader. */
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
+        byte[] prefix = LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName()));
         LockQueue.respondWithUnknownOnError(
                 observer,
-                () -> {
-                    RangeResult result =
-                            lockQueue.readHead(
-                                    LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())));
-                    if (result.kvs().isEmpty()) {
-                        throw LockQueue.unknownError("election: no leader");
-                    }
-                    return leader(result.revision(), result.kvs().getFirst());
-                });
+                () ->
+                        StateMachine.retryIfPinLost(
+                                () -> lockQueue.deferHead(prefix),
+                                head -> streamLeader(head, observer)));
+    }
+
+    private StreamedResponse streamLeader(RangeResult head, StreamObserver<?> observer) {
+        if (head.count() == 0) {
+            throw LockQueue.unknownError("election: no leader");
+        }
+        return streamer.withRange(
+                LeaderResponse.newBuilder().setHeader(responses.header(head.revision())).build(),
+                LeaderResponse.KV_FIELD_NUMBER,
+                Objects.requireNonNull(head.deferred()),
+                scan -> {},
+                UnaryCalls.cancellationCheck(observer));
     }
 
     private LeaderResponse leader(long revision, KeyValue kv) {

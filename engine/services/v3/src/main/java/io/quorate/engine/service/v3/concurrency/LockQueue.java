@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3.concurrency;
 
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.mvcc.RevisionPins;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.engine.node.Node;
@@ -85,7 +87,7 @@ public final class LockQueue {
         byte[] prefix = keyPrefix(name);
         byte[] key = entryKey(prefix, leaseId);
         var put = new Command.Put(key, value, leaseId, false, false, false);
-        Command.Op headQuery = new Command.RangeOp(headQuery(prefix));
+        Command.Op headQuery = new Command.RangeOp(headQuery(prefix).withKeysOnly());
         Result.Txn result =
                 proposeTxn(
                         new Command.Txn(
@@ -158,12 +160,12 @@ public final class LockQueue {
         return new Command.Txn(
                 List.of(),
                 List.of(
-                        new Command.RangeOp(RangeQuery.single(entry.entryKey)),
+                        new Command.RangeOp(RangeQuery.single(entry.entryKey).withKeysOnly()),
                         new Command.RangeOp(
                                 firstKeyByCreateRevision(
                                         entry.keyPrefix,
                                         RangeQuery.Order.DESCEND,
-                                        entry.createRevision - 1))),
+                                        entry.createRevision - 1).withKeysOnly())),
                 List.of());
     }
 
@@ -252,18 +254,28 @@ public final class LockQueue {
 
     /** Returns the key at the head of the queue, if any, with a linearizable read. */
     RangeResult readHead(byte[] prefix) {
+        return StateMachine.retryIfPinLost(
+                () -> deferHead(prefix), head -> node.state().load(head, () -> false));
+    }
+
+    /** Like {@link #readHead}, but the key-value is deferred. */
+    RangeResult deferHead(byte[] prefix) {
         node.readBarrier().join();
         RangeQuery headQuery = headQuery(prefix);
         Caller caller = authenticator.currentCaller();
         authenticator.authState().requireRead(caller, headQuery);
-        RangeResult headResult = node.state().range(headQuery);
+        RangeResult headResult = node.state().range(headQuery, /* inlineBytes= */ 1, () -> false);
         authenticator.authState().requireCurrentRevision(caller);
         return headResult;
     }
 
     private Result.Txn proposeTxn(Command.Txn txn) {
         RequestValidator.check(txn, maxTxnOps);
-        return (Result.Txn) node.propose(txn, authenticator.currentCaller()).join();
+        RevisionPins.Pin pin = node.state().pinReadableRevisions();
+        try (pin) {
+            Result result = node.propose(txn, authenticator.currentCaller()).join();
+            return (Result.Txn) node.state().load(result);
+        }
     }
 
     private static RangeResult rangeResult(Result.Txn result, int opIndex) {
@@ -329,9 +341,8 @@ public final class LockQueue {
      * Lock and Election services are clients of the KV and Lease services and do not preserve the
      * status code.
      */
-    static <RespT> void respondWithUnknownOnError(
-            StreamObserver<RespT> observer, Supplier<RespT> handler) {
-        UnaryCalls.respond(
+    static void respondWithUnknownOnError(StreamObserver<?> observer, Supplier<?> handler) {
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     try {

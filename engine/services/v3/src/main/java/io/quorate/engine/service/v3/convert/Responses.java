@@ -12,7 +12,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.RangeResult;
 
-/** Converts state machine results to protobuf responses. */
+/** Converts state machine results to protobuf responses. They must have no deferred ranges. */
 public final class Responses {
     private final Node node;
 
@@ -52,17 +52,12 @@ public final class Responses {
         return CompactionResponse.newBuilder().setHeader(header(result.revision())).build();
     }
 
-    /** Returns a range response with only the key-value pairs set. */
-    public static RangeResponse.Builder rangeBuilder(RangeResult result) {
+    private static RangeResponse range(RangeResult result, ResponseHeader header) {
         RangeResponse.Builder response = RangeResponse.newBuilder();
         for (io.quorate.engine.state.model.KeyValue kv : result.kvs()) {
             response.addKvs(keyValue(kv));
         }
-        return response;
-    }
-
-    private static RangeResponse range(RangeResult result, ResponseHeader header) {
-        return rangeBuilder(result)
+        return response
                 .setHeader(header)
                 .setMore(result.more())
                 .setCount(result.count())
@@ -102,7 +97,7 @@ public final class Responses {
      * Converts the result of one operation in a transaction. As in etcd, its header has only the
      * revision, and the header of a nested transaction is empty.
      */
-    private static ResponseOp op(Result.OpResult result) {
+    public static ResponseOp op(Result.OpResult result) {
         ResponseOp.Builder op = ResponseOp.newBuilder();
         return switch (result) {
             case Result.RangeOpResult(var range) ->
@@ -118,7 +113,7 @@ public final class Responses {
         };
     }
 
-    private static ResponseHeader revisionOnlyHeader(long revision) {
+    public static ResponseHeader revisionOnlyHeader(long revision) {
         return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.interceptor;
 
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 
@@ -153,6 +154,7 @@ public final class AuditInterceptor implements ServerInterceptor {
         }
 
         private long responseRevision() {
+            if (response instanceof StreamedResponse streamed) return streamed.revision();
             if (!(response instanceof Message message)) return 0;
             FieldDescriptor headerField = message.getDescriptorForType().findFieldByName("header");
             return headerField != null

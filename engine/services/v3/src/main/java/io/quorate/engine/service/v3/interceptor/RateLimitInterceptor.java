@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.interceptor;
 
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
@@ -159,7 +160,7 @@ public final class RateLimitInterceptor implements ServerInterceptor {
         @Override
         public void sendMessage(RespT response) {
             permit.ifPresent(acquired ->
-                    acquired.recordResponse(((MessageLite) response).getSerializedSize()));
+                    acquired.recordResponse(StreamedResponse.sizeOf(response)));
             super.sendMessage(response);
         }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.interceptor;
 
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.MessageLite;
 
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -63,7 +64,7 @@ public final class SlowRequestInterceptor implements ServerInterceptor {
 
         @Override
         public void sendMessage(RespT message) {
-            responseBytes = ((MessageLite) message).getSerializedSize();
+            responseBytes = StreamedResponse.sizeOf(message);
             super.sendMessage(message);
         }
 

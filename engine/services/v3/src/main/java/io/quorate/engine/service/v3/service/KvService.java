@@ -1,6 +1,12 @@
 package io.quorate.engine.service.v3.service;
 
-import io.grpc.Context;
+import static io.quorate.engine.service.v3.response.ResponseStreamer.INLINE_BYTES;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.DeferredRange;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.mvcc.RevisionPins;
+import java.util.function.Function;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.CompactionRequest;
@@ -40,6 +46,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     private final AuthInterceptor authenticator;
     private final ServiceSettings settings;
     private final Responses responses;
+    private final ResponseStreamer streamer;
     private final ReadMetrics readMetrics;
 
     public KvService(
@@ -47,42 +54,47 @@ public final class KvService extends KVGrpc.KVImplBase {
             AuthInterceptor authenticator,
             ServiceSettings settings,
             Responses responses,
+            ResponseStreamer streamer,
             ReadMetrics readMetrics) {
         this.node = node;
         this.authenticator = authenticator;
         this.settings = settings;
         this.responses = responses;
+        this.streamer = streamer;
         this.readMetrics = readMetrics;
     }
 
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     RangeQuery query = Requests.range(request);
                     RequestValidator.check(query);
-                    BooleanSupplier isCancelled = cancellationCheck(observer);
-                    return responses.range(
-                            readMetrics.timeRange(() -> {
-                                awaitReadable(request.getSerializable());
-                                return authorizedRead(
-                                        caller ->
-                                                authenticator
-                                                        .authState()
-                                                        .requireRead(caller, query),
-                                        () ->
-                                                readMetrics.timeLookup(() ->
-                                                        node.state().range(query, isCancelled)));
-                            }));
+                    BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
+                    return StateMachine.retryIfPinLost(
+                            () ->
+                                    readMetrics.timeRange(
+                                            () -> range(query, request.getSerializable(), isCancelled)),
+                            result ->
+                                    result.deferred() == null
+                                            ? responses.range(result)
+                                            : streamer.range(result, isCancelled));
                 });
+    }
+
+    private RangeResult range(RangeQuery query, boolean serializable, BooleanSupplier isCancelled) {
+        awaitReadable(serializable);
+        return authorizedRead(
+                caller -> authenticator.authState().requireRead(caller, query),
+                () -> readMetrics.timeLookup(() -> node.state().range(query, INLINE_BYTES, isCancelled)));
     }
 
     @Override
     public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> observer) {
         ServerCallStreamObserver<RangeStreamResponse> stream =
                 (ServerCallStreamObserver<RangeStreamResponse>) observer;
-        RangeStreamSender sender = new RangeStreamSender(responses, stream);
+        RangeStreamSender sender = new RangeStreamSender(responses, streamer, stream);
         stream.setOnCancelHandler(() -> {});
         stream.setOnReadyHandler(sender);
         try {
@@ -101,30 +113,31 @@ public final class KvService extends KVGrpc.KVImplBase {
 
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     Command.Put put = Requests.put(request);
                     RequestValidator.check(put);
-                    return responses.put((Result.Put) propose(put));
+                    if (!put.prevKv()) return responses.put((Result.Put) propose(put));
+                    return proposeAndRead(put, observer, result -> responses.put((Result.Put) result));
                 });
     }
 
     @Override
     public void deleteRange(
             DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     Command.DeleteRange delete = Requests.deleteRange(request);
                     RequestValidator.check(delete);
-                    return responses.deleteRange((Result.DeleteRange) propose(delete));
+                    return proposeAndRead(delete, observer, result -> responses.deleteRange((Result.DeleteRange) result));
                 });
     }
 
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-        UnaryCalls.respond(observer, () -> responses.txn(txn(request)));
+        UnaryCalls.respondOrStream(observer, () -> respondToTxn(request, observer));
     }
 
     @Override
@@ -138,16 +151,41 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     /** Executes a transaction. A read-only transaction bypasses the Raft log. */
-    private Result.Txn txn(TxnRequest request) {
+    private Object respondToTxn(TxnRequest request, StreamObserver<?> observer) {
         Command.Txn txn = Requests.txn(request);
         RequestValidator.check(txn, settings.maxTxnOps());
         if (!RequestValidator.isReadOnly(txn)) {
-            return (Result.Txn) propose(txn);
+            return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));
         }
         awaitReadable(Requests.isSerializable(request));
+        return StateMachine.retryIfPinLost(
+                () -> readOnlyTxn(txn),
+                result ->
+                        result.deferredRevision() == DeferredRange.NONE
+                                ? responses.txn(result)
+                                : streamer.readOnlyTxn(result, UnaryCalls.cancellationCheck(observer)));
+    }
+
+    private Result.Txn readOnlyTxn(Command.Txn txn) {
         return authorizedRead(
                 caller -> node.state().requirePermission(caller, txn),
-                () -> readMetrics.timeReadOnlyTxn(() -> node.state().txn(txn)));
+                () -> readMetrics.timeReadOnlyTxn(() -> node.state().txn(txn, INLINE_BYTES)));
+    }
+
+    /**
+     * Proposes a command whose result may contain key-values, and returns its response.
+     *
+     * @param toMessage converts a result that has no deferred ranges
+     */
+    private Object proposeAndRead(
+            Command command, StreamObserver<?> observer, Function<Result, Object> toMessage) {
+        RevisionPins.Pin pin = node.state().pinReadableRevisions();
+        try (pin) {
+            Result result = propose(command);
+            return result.deferredRevision() == DeferredRange.NONE
+                    ? toMessage.apply(result)
+                    : streamer.applied(result, UnaryCalls.cancellationCheck(observer));
+        }
     }
 
     private Result.Compact compact(Command.Compact compact) {
@@ -173,17 +211,6 @@ public final class KvService extends KVGrpc.KVImplBase {
         T response = read.get();
         authenticator.authState().requireCurrentRevision(caller);
         return response;
-    }
-
-    /**
-     * Returns a check for whether the client has cancelled the call. The gRPC context reflects a
-     * cancellation immediately, whereas with some servers the observer reflects it only once the
-     * call's thread is idle.
-     */
-    private static BooleanSupplier cancellationCheck(StreamObserver<?> observer) {
-        Context context = Context.current();
-        ServerCallStreamObserver<?> call = (ServerCallStreamObserver<?>) observer;
-        return () -> context.isCancelled() || call.isCancelled();
     }
 
     /** Waits for the ReadIndex unless the read is serializable. */

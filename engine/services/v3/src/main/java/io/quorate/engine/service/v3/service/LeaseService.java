@@ -1,5 +1,10 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.DeferredRange;
+import io.quorate.engine.state.mvcc.RangeScan;
+import java.util.function.BooleanSupplier;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.memory.MemoryPool;
@@ -12,7 +17,6 @@ import io.quorate.api.proto.LeaseLeasesRequest;
 import io.quorate.api.proto.LeaseLeasesResponse;
 import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseRevokeResponse;
-import io.quorate.api.proto.LeaseStatus;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.engine.node.Node;
@@ -34,15 +38,20 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /** The TTL reported for a lease that does not exist. */
     private static final long TTL_NOT_FOUND = -1;
 
+    /** The heap size of a key in a response, excluding its bytes. */
+    private static final int KEY_OVERHEAD_BYTES = 48;
+
     private final Node node;
     private final AuthInterceptor authenticator;
     private final Responses responses;
+    private final ResponseStreamer streamer;
     private final MemoryPool pipelinedRenewals;
 
-    public LeaseService(Node node, AuthInterceptor authenticator, Responses responses) {
+    public LeaseService(Node node, AuthInterceptor authenticator, Responses responses, ResponseStreamer streamer) {
         this.node = node;
         this.authenticator = authenticator;
         this.responses = responses;
+        this.streamer = streamer;
         MemoryPool connections = node.memory().connections();
         this.pipelinedRenewals = connections.partition(connections.capacityBytes() / 16);
     }
@@ -91,10 +100,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void leaseTimeToLive(
             LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
-        UnaryCalls.respond(observer, () -> timeToLive(request));
+        UnaryCalls.respondOrStream(observer, () -> timeToLive(request, UnaryCalls.cancellationCheck(observer)));
     }
 
-    private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) {
+    private Object timeToLive(LeaseTimeToLiveRequest request, BooleanSupplier isCancelled) {
         Caller caller = requireUser();
         // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
@@ -111,6 +120,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         .setGrantedTTL(timeToLive.map(LeaseTimeToLive::grantedTtl).orElse(0L));
         if (request.getKeys()) {
             List<byte[]> keys = node.state().leaseKeys(request.getID());
+            if (!fitsInline(keys)) return streamKeys(response.build(), caller, isCancelled);
             // Keys may have been attached, or permissions revoked, in the meantime.
             authenticator.authState().requireReadOnKeys(caller, keys);
             authenticator.authState().requireCurrentRevision(caller);
@@ -119,18 +129,49 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return response.build();
     }
 
+    private static boolean fitsInline(List<byte[]> keys) {
+        long bytes = 0;
+        for (byte[] key : keys) {
+            bytes += key.length + KEY_OVERHEAD_BYTES;
+            if (bytes > ResponseStreamer.INLINE_BYTES) return false;
+        }
+        return true;
+    }
+
+    /** Finds the keys by scanning the key index, because only it can be read at a pinned revision. */
+    private Object streamKeys(
+            LeaseTimeToLiveResponse fields, Caller caller, BooleanSupplier isCancelled) {
+        return StateMachine.retryIfPinLost(
+                () -> DeferredRange.leaseKeys(fields.getID(), node.state().revision()),
+                keys ->
+                        streamer.withRange(
+                                fields,
+                                LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER,
+                                keys,
+                                scan -> requireReadOnKeys(caller, scan),
+                                isCancelled));
+    }
+
+    private void requireReadOnKeys(Caller caller, RangeScan keys) {
+        AuthState auth = authenticator.authState();
+        if (!auth.isUnrestricted(caller)) {
+            keys.forEachKey(key -> auth.requireReadOnKeys(caller, List.of(key)));
+        }
+        authenticator.authState().requireCurrentRevision(caller);
+    }
+
     @Override
     public void leaseLeases(
             LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     Caller caller = requireUser();
-                    LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder();
-                    List<Long> ids = node.leaseIds();
-                    requireReadOnLeaseKeys(caller, ids);
-                    ids.forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
-                    return response.setHeader(responses.header(node.state().revision())).build();
+                    return streamer.leases(() -> {
+                        List<Long> ids = node.leaseIds();
+                        requireReadOnLeaseKeys(caller, ids);
+                        return ids;
+                    });
                 });
     }
 

@@ -1,23 +1,25 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.RangeStream;
-import io.quorate.engine.state.model.RangeResult;
 
 import org.jspecify.annotations.Nullable;
 
 /**
  * Streams a range in chunks, with backpressure. The next chunk is read only when the client is
- * ready, so a slow client holds one chunk in memory, and cancellation stops the read.
+ * ready, and cancellation stops the read. Only the last chunk has the {@code header}, {@code more}
+ * and {@code count} fields.
  *
  * <p>Confined to the call's callbacks, which gRPC serializes.
  */
 final class RangeStreamSender implements Runnable {
     private final Responses responses;
+    private final ResponseStreamer streamer;
     private final ServerCallStreamObserver<RangeStreamResponse> observer;
 
     /** Null before {@link #begin} and after the last chunk. */
@@ -25,8 +27,9 @@ final class RangeStreamSender implements Runnable {
 
     private Runnable authorizationCheck = () -> {};
 
-    RangeStreamSender(Responses responses, ServerCallStreamObserver<RangeStreamResponse> observer) {
+    RangeStreamSender(Responses responses, ResponseStreamer streamer, ServerCallStreamObserver<RangeStreamResponse> observer) {
         this.responses = responses;
+        this.streamer = streamer;
         this.observer = observer;
     }
 
@@ -56,21 +59,21 @@ final class RangeStreamSender implements Runnable {
     }
 
     private void sendChunk(RangeStream.Chunk chunk) {
-        observer.onNext(
-                RangeStreamResponse.newBuilder().setRangeResponse(toResponse(chunk)).build());
+        if (chunk.result().deferred() == null) {
+            observer.onNext(
+                    RangeStreamResponse.newBuilder()
+                            .setRangeResponse(responses.range(chunk.result()))
+                            .build());
+        } else {
+            try (StreamedResponse response =
+                    streamer.chunk(chunk, UnaryCalls.cancellationCheck(observer))) {
+                UnaryCalls.untyped(observer).onNext(response);
+            }
+        }
         if (chunk.last()) {
             authorizationCheck.run();
             chunks = null;
             observer.onCompleted();
         }
-    }
-
-    /**
-     * Converts a chunk. Only the last one has the {@code header}, {@code more} and {@code count}
-     * fields.
-     */
-    private RangeResponse toResponse(RangeStream.Chunk chunk) {
-        RangeResult result = chunk.result();
-        return chunk.last() ? responses.range(result) : Responses.rangeBuilder(result).build();
     }
 }

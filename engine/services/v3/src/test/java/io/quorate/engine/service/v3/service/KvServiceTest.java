@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.v3.response.ResponseStreamer;
 import static io.quorate.engine.service.v3.TestRequests.ALL_KEYS;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
@@ -349,6 +350,7 @@ class KvServiceTest {
                         new AuthInterceptor(server.node, ServiceSettings.DEFAULT.certificateUser()),
                         ServiceSettings.DEFAULT,
                         new Responses(server.node),
+ new ResponseStreamer(server.node.state(), new Responses(server.node), server.node.memory().responses(), System::nanoTime),
                         new ReadMetrics(server.metrics, System::nanoTime));
         RecordingObserver observer = new RecordingObserver();
         Context.CancellableContext callContext = Context.current().withCancellation();
