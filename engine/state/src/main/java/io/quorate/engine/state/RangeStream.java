@@ -1,29 +1,29 @@
 package io.quorate.engine.state;
 
-import org.jspecify.annotations.Nullable;
 import io.quorate.engine.state.model.DeferredRange;
-import io.quorate.engine.state.mvcc.PinnedReader;
-import io.quorate.engine.state.mvcc.RangeCursor;
-import io.quorate.engine.state.mvcc.RangeScan;
-import java.util.List;
-import java.util.Objects;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.mvcc.PinnedReader;
+import io.quorate.engine.state.mvcc.RangeCursor;
+import io.quorate.engine.state.mvcc.RangeScan;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 
 /**
  * Reads a large range in chunks, for etcd's RangeStream RPC. All chunks are read at the requested
  * revision, or at the revision that was current for the first chunk.
  *
- * <p>The key-values of each chunk are deferred,
- * and no resources are held in between, so a slow consumer blocks
- * nothing. The consumer gets {@link EtcdError#COMPACTED} if the read revision is compacted in the
- * meantime. Not thread-safe.
+ * <p>The key-values of each chunk are deferred, and no resources are held in between, so a slow
+ * consumer blocks nothing. The consumer gets {@link EtcdError#COMPACTED} if the read revision is
+ * compacted in the meantime. Not thread-safe.
  */
 public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static final long INITIAL_CHUNK_LIMIT = 10;

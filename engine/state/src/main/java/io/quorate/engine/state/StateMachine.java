@@ -1,10 +1,5 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.mvcc.InlineBudget;
-import io.quorate.engine.state.mvcc.PinnedReader;
-import io.quorate.engine.state.model.DeferredRange;
-import io.quorate.engine.state.model.EtcdError;
-import java.util.function.Supplier;
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -21,7 +16,9 @@ import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.membership.Membership;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
@@ -29,9 +26,11 @@ import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.CompactionReport;
 import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
+import io.quorate.engine.state.mvcc.InlineBudget;
 import io.quorate.engine.state.mvcc.KeyScan;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.state.mvcc.KvHasher;
+import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.ReadTxn;
 import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.RevisionPins;
@@ -60,6 +59,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The replicated state machine: an MVCC key-value store with leases, watches, auth, membership,
@@ -265,7 +265,8 @@ public final class StateMachine implements AutoCloseable {
         if (auth().enabled()) authorizer(caller).require(command);
     }
 
-    private Result dispatch(Command command, Caller caller, LogPosition position, InlineBudget budget) {
+    private Result dispatch(
+            Command command, Caller caller, LogPosition position, InlineBudget budget) {
         WriteTxn writer = components.writer();
         Membership membership = components.membership();
         AlarmStore alarms = components.alarms();
@@ -555,8 +556,8 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Runs a read and then a function that pins its deferred ranges. Repeats both if a compaction or
-     * a snapshot install came in between.
+     * Runs a read and then a function that pins its deferred ranges. Repeats both if a compaction
+     * or a snapshot install came in between.
      */
     public static <T, R> R retryIfPinLost(Supplier<T> read, Function<T, R> pinnedRead) {
         while (true) {

@@ -1,7 +1,5 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.mvcc.InlineBudget;
-import io.quorate.engine.state.model.RangeResult;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.state.command.Command;
@@ -15,8 +13,10 @@ import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
+import io.quorate.engine.state.mvcc.InlineBudget;
 import io.quorate.engine.state.mvcc.ReadTxn;
 import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.TxnPlan;
@@ -266,7 +266,9 @@ final class WriteTxn {
     @SuppressWarnings("NullAway") // an unpublished snapshot has no position, and reads never use it
     private ReadTxn newReadTxn(RecordReader records) {
         return new ReadTxn(
-                new IndexSnapshot(index.root(), newRevision(), compactRevision, null), nextSubRevision, records);
+                new IndexSnapshot(index.root(), newRevision(), compactRevision, null),
+                nextSubRevision,
+                records);
     }
 
     private List<Result.OpResult> execute(TxnPlan plan, RecordReader records, InlineBudget budget) {
@@ -290,12 +292,15 @@ final class WriteTxn {
     }
 
     private Result.OpResult executeNested(TxnPlan plan, RecordReader records, InlineBudget budget) {
-        return new Result.TxnOpResult(new Result.Txn(0, plan.succeeded(), execute(plan, records, budget)));
+        return new Result.TxnOpResult(
+                new Result.Txn(0, plan.succeeded(), execute(plan, records, budget)));
     }
 
     private Result.Put put(Command.Put put, RecordReader records, InlineBudget budget) {
         RangeResult previous =
-                put.prevKv() ? newReadTxn(records).range(RangeQuery.single(put.key()), budget) : NOT_REQUESTED;
+                put.prevKv()
+                        ? newReadTxn(records).range(RangeQuery.single(put.key()), budget)
+                        : NOT_REQUESTED;
         KeyValue previousKv = null;
         if (put.ignoreValue() || put.ignoreLease()) {
             ReadTxn readTxn = newReadTxn(records);
@@ -307,7 +312,10 @@ final class WriteTxn {
         long lease = put.ignoreLease() ? requireNonNull(previousKv).lease() : put.lease();
         prepareChange();
         index.put(put.key(), newestEntry -> newVersion(put.key(), newestEntry, value, lease));
-        return new Result.Put(newRevision(), previous.kvs().isEmpty() ? null : previous.kvs().getFirst(), previous.deferred());
+        return new Result.Put(
+                newRevision(),
+                previous.kvs().isEmpty() ? null : previous.kvs().getFirst(),
+                previous.deferred());
     }
 
     private IndexEntry newVersion(
@@ -331,7 +339,8 @@ final class WriteTxn {
                         record));
     }
 
-    private Result.DeleteRange delete(Command.DeleteRange delete, RecordReader records, InlineBudget budget) {
+    private Result.DeleteRange delete(
+            Command.DeleteRange delete, RecordReader records, InlineBudget budget) {
         ReadTxn readTxn = newReadTxn(records);
         RangeResult previous =
                 delete.prevKv()

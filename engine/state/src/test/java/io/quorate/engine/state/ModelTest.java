@@ -1,10 +1,10 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.model.Caller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -131,7 +131,10 @@ class ModelTest {
         log.add(command);
         LogPosition position = new LogPosition(log.size(), 1);
         Object expected = resultOrError(() -> model.apply(command));
-        Object actual = resultOrError(() -> state.load(state.apply(command, Caller.ANONYMOUS, position, inlineBytes())));
+        Object actual =
+                resultOrError(() ->
+                        state.load(
+                                state.apply(command, Caller.ANONYMOUS, position, inlineBytes())));
         assertSameOutcome(expected, actual, () -> DeepToString.of(command));
         assertEquals(position, state.applied());
         assertEquals(model.revision(), state.revision());
@@ -155,7 +158,8 @@ class ModelTest {
         RangeQuery query = requestGenerator.query(model);
         assertSameOutcome(
                 resultOrError(() -> model.range(query)),
-                resultOrError(() -> state.load(state.range(query, inlineBytes(), () -> false), () -> false)),
+                resultOrError(() ->
+                        state.load(state.range(query, inlineBytes(), () -> false), () -> false)),
                 () -> DeepToString.of(query));
     }
 

@@ -1,7 +1,5 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.model.RangeResult;
-import io.quorate.engine.state.model.KeyValue;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.range;
@@ -15,8 +13,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery.Order;
 import io.quorate.engine.state.model.RangeQuery.SortTarget;
+import io.quorate.engine.state.model.RangeResult;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,7 +45,9 @@ class RangeStreamTest {
 
     private List<RangeStream.Chunk> readChunks(Requests.QueryBuilder query, long targetBytes) {
         List<RangeStream.Chunk> chunks = new ArrayList<>();
-        fixture.state.rangeStream(query.build(), targetBytes).forEachRemaining(chunk -> chunks.add(load(chunk)));
+        fixture.state
+                .rangeStream(query.build(), targetBytes)
+                .forEachRemaining(chunk -> chunks.add(load(chunk)));
         return chunks;
     }
 
@@ -138,9 +140,13 @@ class RangeStreamTest {
 
     @Test
     void resumesAfterKeysThatAreTooLongToRetain() {
-        for (int i = 0; i < KEY_COUNT; i += 2) fixture.put("k%03d".formatted(i) + "x".repeat(3000), "");
+        for (int i = 0; i < KEY_COUNT; i += 2) {
+            fixture.put("k%03d".formatted(i) + "x".repeat(3000), "");
+        }
         List<KeyValue> kvs =
-                readChunks(all(), 1).stream().flatMap(chunk -> chunk.result().kvs().stream()).toList();
+                readChunks(all(), 1).stream()
+                        .flatMap(chunk -> chunk.result().kvs().stream())
+                        .toList();
         assertEquals(DeepToString.of(fixture.range(all()).kvs()), DeepToString.of(kvs));
     }
 

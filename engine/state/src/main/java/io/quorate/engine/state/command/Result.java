@@ -1,7 +1,7 @@
 package io.quorate.engine.state.command;
 
-import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeResult;

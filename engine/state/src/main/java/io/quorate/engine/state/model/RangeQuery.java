@@ -41,7 +41,19 @@ public record RangeQuery(
 
     /** Returns this query without values. */
     public RangeQuery withKeysOnly() {
-        return new RangeQuery(key, rangeEnd, limit, revision, order, sortTarget, true, countOnly, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision);
+        return new RangeQuery(
+                key,
+                rangeEnd,
+                limit,
+                revision,
+                order,
+                sortTarget,
+                true,
+                countOnly,
+                minModRevision,
+                maxModRevision,
+                minCreateRevision,
+                maxCreateRevision);
     }
 
     /**

@@ -17,8 +17,8 @@ import java.util.PriorityQueue;
  *
  * <p>Values may be too large to keep, and often share a long prefix. Each is therefore represented
  * by the offset at which it differs from a reference value and by the bytes that follow
- * (offset-value coding; Conner, IBM Technical Disclosure Bulletin, 1977). Values are read again only
- * if that does not decide a comparison.
+ * (offset-value coding; Conner, IBM Technical Disclosure Bulletin, 1977). Values are read again
+ * only if that does not decide a comparison.
  */
 final class RangeSorter {
     private static final byte[] EMPTY = new byte[0];

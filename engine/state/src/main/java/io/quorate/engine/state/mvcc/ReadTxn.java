@@ -1,10 +1,10 @@
 package io.quorate.engine.state.mvcc;
 
-import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;

@@ -164,7 +164,13 @@ class DeferredRangeTest {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         for (KeyValue kv : kvs) {
             byte[] record =
-                    KeyValueCodec.encode(kv.key(), kv.createRevision(), kv.modRevision(), kv.version(), kv.value(), kv.lease());
+                    KeyValueCodec.encode(
+                            kv.key(),
+                            kv.createRevision(),
+                            kv.modRevision(),
+                            kv.version(),
+                            kv.value(),
+                            kv.lease());
             bytes.writeBytes(KeyValueCodec.fieldHeader(FIELD, record.length));
             bytes.writeBytes(record);
         }

@@ -1,7 +1,5 @@
 package io.quorate.engine.service.v3;
 
-import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -22,6 +20,8 @@ import io.quorate.engine.service.v3.interceptor.MetricsInterceptor;
 import io.quorate.engine.service.v3.interceptor.RateLimitInterceptor;
 import io.quorate.engine.service.v3.interceptor.RequireLeaderInterceptor;
 import io.quorate.engine.service.v3.interceptor.SlowRequestInterceptor;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.service.AuthService;
 import io.quorate.engine.service.v3.service.ClusterService;
 import io.quorate.engine.service.v3.service.HealthService;
@@ -120,15 +120,20 @@ public final class V3Services {
             MetricRegistry metrics,
             ScheduledExecutorService timer) {
         Responses responses = new Responses(node);
-        ResponseStreamer streamer = new ResponseStreamer(node.state(), responses, node.memory().responses(), System::nanoTime);
+        ResponseStreamer streamer =
+                new ResponseStreamer(
+                        node.state(), responses, node.memory().responses(), System::nanoTime);
         LockQueue lockQueue = new LockQueue(node, authenticator, settings.maxTxnOps());
         return List.of(
-                StreamedResponse.allowIn(new KvService(
-                                node,
-                                authenticator,
-                                settings,
-                                responses,
-streamer, new ReadMetrics(metrics, System::nanoTime)).bindService()),
+                StreamedResponse.allowIn(
+                        new KvService(
+                                        node,
+                                        authenticator,
+                                        settings,
+                                        responses,
+                                        streamer,
+                                        new ReadMetrics(metrics, System::nanoTime))
+                                .bindService()),
                 new ClusterService(node, authenticator, responses, InstantSource.system())
                         .bindService(),
                 new MaintenanceService(node, authenticator, settings, responses, metrics)
@@ -143,7 +148,8 @@ streamer, new ReadMetrics(metrics, System::nanoTime)).bindService()),
                                 timer,
                                 RandomGenerator.getDefault())
                         .bindService(),
-                StreamedResponse.allowIn(new LeaseService(node, authenticator, responses, streamer).bindService()),
+                StreamedResponse.allowIn(
+                        new LeaseService(node, authenticator, responses, streamer).bindService()),
                 new AuthService(
                                 node,
                                 authenticator,
@@ -151,6 +157,7 @@ streamer, new ReadMetrics(metrics, System::nanoTime)).bindService()),
                                 responses)
                         .bindService(),
                 new LockService(lockQueue, responses).bindService(),
-                StreamedResponse.allowIn(new ElectionService(node, lockQueue, responses, streamer).bindService()));
+                StreamedResponse.allowIn(
+                        new ElectionService(node, lockQueue, responses, streamer).bindService()));
     }
 }

@@ -1,9 +1,5 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.service.v3.response.StreamedResponse;
-import io.quorate.engine.state.StateMachine;
-import io.quorate.engine.service.v3.service.UnaryCalls;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -22,6 +18,10 @@ import io.quorate.api.proto.election.ResignResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.service.v3.service.UnaryCalls;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
@@ -49,7 +49,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Responses responses;
     private final ResponseStreamer streamer;
 
-    public ElectionService(Node node, LockQueue lockQueue, Responses responses, ResponseStreamer streamer) {
+    public ElectionService(
+            Node node, LockQueue lockQueue, Responses responses, ResponseStreamer streamer) {
         this.node = node;
         this.lockQueue = lockQueue;
         this.responses = responses;

@@ -1,13 +1,12 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import io.quorate.engine.state.StateMachine;
-import io.quorate.engine.state.mvcc.RevisionPins;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.service.UnaryCalls;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
@@ -16,6 +15,7 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
@@ -163,9 +163,10 @@ public final class LockQueue {
                         new Command.RangeOp(RangeQuery.single(entry.entryKey).withKeysOnly()),
                         new Command.RangeOp(
                                 firstKeyByCreateRevision(
-                                        entry.keyPrefix,
-                                        RangeQuery.Order.DESCEND,
-                                        entry.createRevision - 1).withKeysOnly())),
+                                                entry.keyPrefix,
+                                                RangeQuery.Order.DESCEND,
+                                                entry.createRevision - 1)
+                                        .withKeysOnly())),
                 List.of());
     }
 

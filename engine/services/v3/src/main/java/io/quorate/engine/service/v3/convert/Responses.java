@@ -57,11 +57,7 @@ public final class Responses {
         for (io.quorate.engine.state.model.KeyValue kv : result.kvs()) {
             response.addKvs(keyValue(kv));
         }
-        return response
-                .setHeader(header)
-                .setMore(result.more())
-                .setCount(result.count())
-                .build();
+        return response.setHeader(header).setMore(result.more()).setCount(result.count()).build();
     }
 
     private static PutResponse put(Result.Put result, ResponseHeader header) {

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.interceptor;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 
@@ -22,6 +21,7 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.ClientInfo;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.audit.AuditRecord;
 

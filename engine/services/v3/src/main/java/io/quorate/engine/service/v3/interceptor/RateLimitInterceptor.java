@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.interceptor;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
@@ -17,6 +16,7 @@ import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestLimiter.Permit;
 import io.quorate.engine.service.policy.RequestLimiter.RequestInfo;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.jspecify.annotations.Nullable;
@@ -159,8 +159,8 @@ public final class RateLimitInterceptor implements ServerInterceptor {
 
         @Override
         public void sendMessage(RespT response) {
-            permit.ifPresent(acquired ->
-                    acquired.recordResponse(StreamedResponse.sizeOf(response)));
+            permit.ifPresent(
+                    acquired -> acquired.recordResponse(StreamedResponse.sizeOf(response)));
             super.sendMessage(response);
         }
 

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.interceptor;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.MessageLite;
 
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -13,6 +12,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 
 import java.lang.System.Logger.Level;
 import java.net.SocketAddress;

@@ -1,12 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
 import static io.quorate.engine.service.v3.response.ResponseStreamer.INLINE_BYTES;
-import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.state.StateMachine;
-import io.quorate.engine.state.model.DeferredRange;
-import io.quorate.engine.state.model.RangeResult;
-import io.quorate.engine.state.mvcc.RevisionPins;
-import java.util.function.Function;
+
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.CompactionRequest;
@@ -27,14 +22,20 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Requests;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.mvcc.RevisionPins;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -74,8 +75,8 @@ public final class KvService extends KVGrpc.KVImplBase {
                     BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
                     return StateMachine.retryIfPinLost(
                             () ->
-                                    readMetrics.timeRange(
-                                            () -> range(query, request.getSerializable(), isCancelled)),
+                                    readMetrics.timeRange(() ->
+                                            range(query, request.getSerializable(), isCancelled)),
                             result ->
                                     result.deferred() == null
                                             ? responses.range(result)
@@ -87,7 +88,9 @@ public final class KvService extends KVGrpc.KVImplBase {
         awaitReadable(serializable);
         return authorizedRead(
                 caller -> authenticator.authState().requireRead(caller, query),
-                () -> readMetrics.timeLookup(() -> node.state().range(query, INLINE_BYTES, isCancelled)));
+                () ->
+                        readMetrics.timeLookup(
+                                () -> node.state().range(query, INLINE_BYTES, isCancelled)));
     }
 
     @Override
@@ -119,7 +122,8 @@ public final class KvService extends KVGrpc.KVImplBase {
                     Command.Put put = Requests.put(request);
                     RequestValidator.check(put);
                     if (!put.prevKv()) return responses.put((Result.Put) propose(put));
-                    return proposeAndRead(put, observer, result -> responses.put((Result.Put) result));
+                    return proposeAndRead(
+                            put, observer, result -> responses.put((Result.Put) result));
                 });
     }
 
@@ -131,7 +135,10 @@ public final class KvService extends KVGrpc.KVImplBase {
                 () -> {
                     Command.DeleteRange delete = Requests.deleteRange(request);
                     RequestValidator.check(delete);
-                    return proposeAndRead(delete, observer, result -> responses.deleteRange((Result.DeleteRange) result));
+                    return proposeAndRead(
+                            delete,
+                            observer,
+                            result -> responses.deleteRange((Result.DeleteRange) result));
                 });
     }
 
@@ -163,7 +170,8 @@ public final class KvService extends KVGrpc.KVImplBase {
                 result ->
                         result.deferredRevision() == DeferredRange.NONE
                                 ? responses.txn(result)
-                                : streamer.readOnlyTxn(result, UnaryCalls.cancellationCheck(observer)));
+                                : streamer.readOnlyTxn(
+                                        result, UnaryCalls.cancellationCheck(observer)));
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn) {

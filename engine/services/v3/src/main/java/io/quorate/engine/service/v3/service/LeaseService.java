@@ -1,10 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.state.StateMachine;
-import io.quorate.engine.state.model.DeferredRange;
-import io.quorate.engine.state.mvcc.RangeScan;
-import java.util.function.BooleanSupplier;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.memory.MemoryPool;
@@ -24,14 +19,19 @@ import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.DeferredRange;
+import io.quorate.engine.state.mvcc.RangeScan;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** The Lease service. */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
@@ -47,7 +47,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final ResponseStreamer streamer;
     private final MemoryPool pipelinedRenewals;
 
-    public LeaseService(Node node, AuthInterceptor authenticator, Responses responses, ResponseStreamer streamer) {
+    public LeaseService(
+            Node node,
+            AuthInterceptor authenticator,
+            Responses responses,
+            ResponseStreamer streamer) {
         this.node = node;
         this.authenticator = authenticator;
         this.responses = responses;
@@ -100,7 +104,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void leaseTimeToLive(
             LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
-        UnaryCalls.respondOrStream(observer, () -> timeToLive(request, UnaryCalls.cancellationCheck(observer)));
+        UnaryCalls.respondOrStream(
+                observer, () -> timeToLive(request, UnaryCalls.cancellationCheck(observer)));
     }
 
     private Object timeToLive(LeaseTimeToLiveRequest request, BooleanSupplier isCancelled) {
@@ -138,7 +143,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return true;
     }
 
-    /** Finds the keys by scanning the key index, because only it can be read at a pinned revision. */
+    /**
+     * Finds the keys by scanning the key index, because only it can be read at a pinned revision.
+     */
     private Object streamKeys(
             LeaseTimeToLiveResponse fields, Caller caller, BooleanSupplier isCancelled) {
         return StateMachine.retryIfPinLost(

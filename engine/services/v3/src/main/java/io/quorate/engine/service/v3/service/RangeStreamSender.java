@@ -1,11 +1,11 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.RangeStream;
 
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,10 @@ final class RangeStreamSender implements Runnable {
 
     private Runnable authorizationCheck = () -> {};
 
-    RangeStreamSender(Responses responses, ResponseStreamer streamer, ServerCallStreamObserver<RangeStreamResponse> observer) {
+    RangeStreamSender(
+            Responses responses,
+            ResponseStreamer streamer,
+            ServerCallStreamObserver<RangeStreamResponse> observer) {
         this.responses = responses;
         this.streamer = streamer;
         this.observer = observer;

@@ -1,13 +1,13 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.Context;
-import java.util.function.BooleanSupplier;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**

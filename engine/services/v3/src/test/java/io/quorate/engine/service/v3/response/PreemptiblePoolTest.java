@@ -29,7 +29,12 @@ class PreemptiblePoolTest {
             use(second, "second");
             use(first, "first");
             assertEquals(
-                    List.of("use first", "discard first", "use second", "discard second", "use first"),
+                    List.of(
+                            "use first",
+                            "discard first",
+                            "use second",
+                            "discard second",
+                            "use first"),
                     events);
             assertEquals(CAPACITY, memory.usedBytes());
         }
@@ -51,9 +56,10 @@ class PreemptiblePoolTest {
         try (var holder = reservation("holder");
                 var waiter = reservation("waiter")) {
             use(holder, "holder");
-            Runnable cancel = () -> {
-                throw new CancellationException();
-            };
+            Runnable cancel =
+                    () -> {
+                        throw new CancellationException();
+                    };
             assertThrows(CancellationException.class, () -> waiter.use(cancel, () -> {}));
             assertEquals(0, memory.waiterCount());
         }

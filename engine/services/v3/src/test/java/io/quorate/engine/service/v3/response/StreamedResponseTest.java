@@ -45,7 +45,8 @@ class StreamedResponseTest {
     private final StateMachine state = server.node.state();
     private final Responses responses = new Responses(server.node);
     private final ResponseStreamer streamer =
-            new ResponseStreamer(state, responses, server.node.memory().responses(), System::nanoTime);
+            new ResponseStreamer(
+                    state, responses, server.node.memory().responses(), System::nanoTime);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
     @BeforeEach

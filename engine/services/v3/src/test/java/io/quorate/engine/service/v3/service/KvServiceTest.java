@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.v3.response.ResponseStreamer;
 import static io.quorate.engine.service.v3.TestRequests.ALL_KEYS;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
@@ -32,6 +31,7 @@ import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -350,7 +350,11 @@ class KvServiceTest {
                         new AuthInterceptor(server.node, ServiceSettings.DEFAULT.certificateUser()),
                         ServiceSettings.DEFAULT,
                         new Responses(server.node),
- new ResponseStreamer(server.node.state(), new Responses(server.node), server.node.memory().responses(), System::nanoTime),
+                        new ResponseStreamer(
+                                server.node.state(),
+                                new Responses(server.node),
+                                server.node.memory().responses(),
+                                System::nanoTime),
                         new ReadMetrics(server.metrics, System::nanoTime));
         RecordingObserver observer = new RecordingObserver();
         Context.CancellableContext callContext = Context.current().withCancellation();
