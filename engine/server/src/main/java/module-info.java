@@ -20,6 +20,7 @@ module io.quorate.engine.server {
     requires io.quorate.engine.formats;
     requires io.quorate.engine.service.v3;
     requires io.quorate.api.metrics;
+    requires io.quorate.api.proto;
     requires io.quorate.engine.service.http;
     requires transitive io.quorate.spi.discovery;
     requires dagger;

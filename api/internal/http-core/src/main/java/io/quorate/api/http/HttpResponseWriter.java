@@ -12,7 +12,23 @@ public interface HttpResponseWriter {
      */
     void addHeaders(HeaderFields fields);
 
-    /** Sends a complete response. */
+    /**
+     * Sets the memory that is reserved for the request body and its parsed form, blocking for at
+     * most 30 s. Must not be called from {@link HttpHandler#open}. The reservation is released when
+     * the exchange ends. While it is held, a client that stops sending the body is disconnected.
+     *
+     * @param bytes the new total; 0 releases the reservation. A total above the capacity of the
+     *     requests pool reserves all of it
+     * @return false if the server is overloaded; the handler should respond with status 429
+     */
+    default boolean reserveRequestBytes(long bytes) {
+        return true;
+    }
+
+    /**
+     * Sends a complete response. It does not wait for memory, but resets the stream if there is
+     * none, so a large body should be streamed instead.
+     */
     void send(ResponseHead head, byte[] body);
 
     /**
@@ -31,7 +47,8 @@ public interface HttpResponseWriter {
 
     /**
      * Sends a chunk of the body immediately. Blocks while the queued output is far above the
-     * threshold of {@link #isReady}.
+     * threshold of {@link #isReady}, or while the server has no memory for it. A client that stalls
+     * is disconnected, and {@link HttpRequestListener#onCancel} is called.
      *
      * @param bytes the chunk, which the caller must not modify afterwards
      */
@@ -42,12 +59,12 @@ public interface HttpResponseWriter {
 
     /**
      * Abandons a streaming response that cannot be completed. Queued output is discarded, and the
-     * client receives RST_STREAM with INTERNAL_ERROR.
+     * client receives RST_STREAM with INTERNAL_ERROR. On HTTP/1, the connection is closed instead.
      *
-     * @throws UnsupportedOperationException if the response is not sent on an HTTP/2 stream
+     * @throws UnsupportedOperationException if the response is not sent on a connection
      */
     default void resetStream() {
-        throw new UnsupportedOperationException("not an HTTP/2 stream");
+        throw new UnsupportedOperationException("the response cannot be reset");
     }
 
     /**

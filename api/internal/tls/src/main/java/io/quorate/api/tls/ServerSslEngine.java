@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +27,7 @@ import javax.net.ssl.SSLSession;
  * interrupts the reader thread, which closes the channel.
  *
  * <p>After the handshake it rejects renegotiation, as Go's server does and RFC 9113 §9.2.1
- * requires, and hides TLS 1.3 key updates from a write in progress.
+ * requires.
  *
  * <p>Used by the thread of its connection; the timeout fires on a timer thread.
  */
@@ -103,27 +102,10 @@ final class ServerSslEngine extends SSLEngine {
     public SSLEngineResult wrap(ByteBuffer[] source, int offset, int length, ByteBuffer target)
             throws SSLException {
         try {
-            SSLEngineResult result = trackHandshake(delegate.wrap(source, offset, length, target));
-            if (established
-                    && result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
-                    && hasRemaining(source, offset, length)) {
-                // A key update is due (RFC 8446 §4.6.3). On NEED_WRAP, Helidon 4.5.0 would discard
-                // the remaining bytes to send it. Hide that status: the next wrap of those bytes
-                // also sends the key update.
-                return new SSLEngineResult(
-                        result.getStatus(),
-                        HandshakeStatus.NOT_HANDSHAKING,
-                        result.bytesConsumed(),
-                        result.bytesProduced());
-            }
-            return result;
+            return trackHandshake(delegate.wrap(source, offset, length, target));
         } catch (SSLException e) {
             throw recordHandshakeFailure(e);
         }
-    }
-
-    private static boolean hasRemaining(ByteBuffer[] buffers, int offset, int length) {
-        return Arrays.stream(buffers, offset, offset + length).anyMatch(ByteBuffer::hasRemaining);
     }
 
     @Override

@@ -8,9 +8,11 @@ import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.accept.GatedConnectionSelector;
@@ -47,7 +49,20 @@ public final class ClientListeners implements AutoCloseable {
     /** How long in-flight requests may take to complete at shutdown. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(2);
 
+    /**
+     * What a client may send on a stream before its request has a reservation. This is about the
+     * least that HTTP/2 allows; a large message gets all of its window with the reservation.
+     */
+    private static final int STREAM_WINDOW_BYTES = 64 << 10;
+
+    /** The response bytes that a stream queues before its sender blocks. */
+    private static final int STREAM_QUEUE_BYTES = 64 << 10;
+
+    /** New calls wait while a connection's unsent responses exceed this fraction of the pool. */
+    private static final int OUTBOUND_BUFFER_DIVISOR = 8;
+
     private final ServerConfig config;
+    private final ServerMemory memory;
     private final ServerTls tls;
     private final ClientServices services;
     private final MetricRegistry metrics;
@@ -65,7 +80,9 @@ public final class ClientListeners implements AutoCloseable {
             ServerTls tls,
             ClientServices services,
             MetricRegistry metrics,
-            ServerLifecycle lifecycle) {
+            ServerLifecycle lifecycle,
+            MemoryBudget budget) {
+        this.memory = new ServerMemory(budget, new EtcdRequestClassifier());
         this.config = config;
         this.tls = tls;
         this.services = services;
@@ -159,6 +176,7 @@ public final class ClientListeners implements AutoCloseable {
                 handler,
                 tlsContexts,
                 config.hostOptions().reusePort(),
+                memory,
                 listener -> {
                     listener.maxTcpConnections(connectionsPerListener());
                     endpoints.add(
@@ -194,6 +212,12 @@ public final class ClientListeners implements AutoCloseable {
         ServerConfig.Limits limits = config.limits();
         long maxStreams = limits.maxConcurrentStreams();
         return GrpcServerSettings.DEFAULTS
+                .withMemory(memory)
+                .withBuffers(
+                        STREAM_WINDOW_BYTES,
+                        GrpcServerSettings.DEFAULTS.inboundBufferBytes(),
+                        STREAM_QUEUE_BYTES,
+                        memory.connections().capacityBytes() / OUTBOUND_BUFFER_DIVISOR)
                 .withMaxMessageBytes(ClientServices.maxMessageBytes(limits))
                 .withMaxConcurrentStreams(
                         maxStreams == 0 ? GrpcServerSettings.UNLIMITED_STREAMS : maxStreams)

@@ -1,6 +1,8 @@
 package io.quorate.engine.server.network;
 
 import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.StreamHttpServer;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.spi.transport.HttpFallback;
@@ -26,15 +28,27 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
     private static final long START_TIMEOUT_SECONDS = 30;
 
     private final CompletableFuture<StreamHttpServer> server = new CompletableFuture<>();
+    private final ServerMemory memory;
 
     @Inject
-    PeerHttpServer() {}
+    PeerHttpServer(MemoryBudget budget) {
+        // Requests of peers may use the reserve.
+        this.memory =
+                new ServerMemory(
+                        budget,
+                        new ServerMemory.RequestClassifier() {
+                            @Override
+                            public boolean isEssential(String target) {
+                                return true;
+                            }
+                        });
+    }
 
     /** Starts serving. Requests that arrive earlier wait for this call. */
     public void start(HttpRoutes routes) {
         HttpRouting.Builder routing = HttpRouting.builder();
         routes.addPeerRoutes(routing);
-        server.complete(new StreamHttpServer(routing));
+        server.complete(new StreamHttpServer(routing, memory));
     }
 
     @Override

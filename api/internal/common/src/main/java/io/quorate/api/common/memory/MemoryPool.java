@@ -115,6 +115,20 @@ public final class MemoryPool {
         }
     }
 
+    /**
+     * Reserves bytes if the total then stays within a limit, ahead of waiting reservations. Never
+     * blocks.
+     *
+     * @param limitBytes may exceed the capacity
+     */
+    public boolean tryAcquireWithin(long bytes, long limitBytes) {
+        while (true) {
+            long used = usedBytes.get();
+            if (used + bytes > limitBytes) return false;
+            if (usedBytes.compareAndSet(used, used + bytes)) return true;
+        }
+    }
+
     /** Accounts for bytes that cannot be refused, even if they exceed the capacity. */
     public void forceAcquire(long bytes) {
         usedBytes.addAndGet(bytes);

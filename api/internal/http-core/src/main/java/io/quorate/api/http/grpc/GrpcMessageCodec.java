@@ -1,5 +1,6 @@
 package io.quorate.api.http.grpc;
 
+import io.grpc.Codec;
 import io.grpc.Compressor;
 import io.grpc.Decompressor;
 import io.grpc.Drainable;
@@ -43,59 +44,101 @@ public final class GrpcMessageCodec {
                 message.compressed()
                         ? decompress(message.bytes(), decompressor, maxBytes)
                         : message.bytes();
+        return parse(marshaller, bytes);
+    }
+
+    /** Parses an uncompressed message. The marshaller may throw {@code StatusRuntimeException}. */
+    public static <T> T parse(MethodDescriptor.Marshaller<T> marshaller, byte[] bytes) {
         return marshaller.parse(new KnownLengthInputStream(bytes));
     }
 
-    private static byte[] decompress(byte[] bytes, Decompressor decompressor, int maxBytes)
+    /**
+     * Returns the size of a compressed message after decompression, without retaining the result.
+     *
+     * @throws StatusException as {@link #parse} does
+     */
+    public static int decompressedLength(byte[] bytes, Decompressor decompressor, int maxBytes)
+            throws StatusException {
+        try (InputStream in = decompressor.decompress(new ByteArrayInputStream(bytes))) {
+            byte[] scratch = new byte[4096];
+            long length = 0;
+            for (int count = in.read(scratch); count >= 0; count = in.read(scratch)) {
+                length += count;
+                if (length > maxBytes) throw tooLarge(maxBytes);
+            }
+            return (int) length;
+        } catch (IOException e) {
+            throw decompressionFailed(e);
+        }
+    }
+
+    /**
+     * Decompresses a message.
+     *
+     * @throws StatusException as {@link #parse} does
+     */
+    public static byte[] decompress(byte[] bytes, Decompressor decompressor, int maxBytes)
             throws StatusException {
         try (InputStream in = decompressor.decompress(new ByteArrayInputStream(bytes))) {
             byte[] uncompressed = in.readNBytes(maxBytes);
-            if (in.read() >= 0) {
-                throw Status.RESOURCE_EXHAUSTED
-                        .withDescription(
-                                "grpc: received message after decompression larger than max "
-                                        + maxBytes)
-                        .asException();
-            }
+            if (in.read() >= 0) throw tooLarge(maxBytes);
             return uncompressed;
         } catch (IOException e) {
-            throw Status.INTERNAL
-                    .withDescription("grpc: failed to decompress the received message: " + e)
-                    .withCause(e)
-                    .asException();
+            throw decompressionFailed(e);
         }
+    }
+
+    private static StatusException tooLarge(int maxBytes) {
+        return Status.RESOURCE_EXHAUSTED
+                .withDescription(
+                        "grpc: received message after decompression larger than max " + maxBytes)
+                .asException();
+    }
+
+    private static StatusException decompressionFailed(IOException e) {
+        return Status.INTERNAL
+                .withDescription("grpc: failed to decompress the received message: " + e)
+                .withCause(e)
+                .asException();
     }
 
     /** Serializes a message and its prefix into one array. */
     public static <T> byte[] frame(MethodDescriptor.Marshaller<T> marshaller, T message) {
-        try (InputStream in = marshaller.stream(message)) {
-            if (in instanceof KnownLength) {
-                int length = in.available();
-                byte[] framed = new byte[PREFIX_BYTES + length];
-                Http2Frames.putInt(framed, 1, length);
-                readFully(in, framed, PREFIX_BYTES, length);
-                return framed;
-            }
-            byte[] uncompressed = in.readAllBytes();
-            return withPrefix(uncompressed, uncompressed.length, false);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return frame(marshaller, message, Codec.Identity.NONE);
     }
 
     /** Serializes and compresses a message, and adds its prefix. */
     public static <T> byte[] frame(
             MethodDescriptor.Marshaller<T> marshaller, T message, Compressor compressor) {
-        ByteArrayOutputStream compressedBytes = new ByteArrayOutputStream(1024);
         try (InputStream in = marshaller.stream(message)) {
-            try (OutputStream out = compressor.compress(compressedBytes)) {
-                in.transferTo(out);
-            }
+            return frame(in, compressor);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        byte[] bytes = compressedBytes.toByteArray();
-        return withPrefix(bytes, bytes.length, true);
+    }
+
+    /**
+     * Reads a serialized message to its end, and adds its prefix.
+     *
+     * @param compressor {@code Codec.Identity.NONE} for no compression
+     */
+    public static byte[] frame(InputStream in, Compressor compressor) throws IOException {
+        if (compressor != Codec.Identity.NONE) {
+            ByteArrayOutputStream compressedBytes = new ByteArrayOutputStream(1024);
+            try (OutputStream out = compressor.compress(compressedBytes)) {
+                in.transferTo(out);
+            }
+            return withPrefix(compressedBytes.toByteArray(), compressedBytes.size(), true);
+        }
+        if (in instanceof KnownLength) {
+            int length = in.available();
+            byte[] framed = new byte[PREFIX_BYTES + length];
+            Http2Frames.putInt(framed, 1, length);
+            readFully(in, framed, PREFIX_BYTES, length);
+            return framed;
+        }
+        byte[] uncompressed = in.readAllBytes();
+        return withPrefix(uncompressed, uncompressed.length, false);
     }
 
     private static byte[] withPrefix(byte[] bytes, int length, boolean compressed) {

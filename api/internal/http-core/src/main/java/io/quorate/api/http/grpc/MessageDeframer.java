@@ -19,12 +19,12 @@ import java.util.function.IntConsumer;
  * until they are requested, and returns flow-control credit to the peer as they are consumed.
  *
  * <p>Credit is normally returned when the call consumes a message, so a call that does not {@code
- * request} buffers at most one window. A message larger than half the window instead gets credit
- * during reassembly, provided that it is the next to be delivered, it has been requested, and the
- * connection's {@link ReassemblyBudget} has granted a reservation.
+ * request} buffers at most one window. A message larger than half the window instead gets credit in
+ * advance, provided that it is the next to be delivered, it has been requested, and the {@link
+ * ReassemblyBudget} has granted a reservation.
  *
- * <p>Thread-safe: the reader thread produces and the call's thread consumes. This monitor is last
- * in the lock order, and no callback runs under it.
+ * <p>Thread-safe: the reader thread produces and the call's thread consumes. Only the budget is
+ * called under this monitor.
  */
 public final class MessageDeframer {
     /**
@@ -37,7 +37,12 @@ public final class MessageDeframer {
     public record Message(byte[] bytes, boolean compressed) {}
 
     private static final int PREFIX_BYTES = 5;
-    private static final Runnable NO_OP = () -> {};
+
+    /** The heap that a queued message occupies beyond its payload. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 48;
+
+    /** How far credit may run ahead of a large message. This keeps the window below 2^31. */
+    private static final int MAX_ADVANCE_CREDIT_BYTES = 4 << 20;
 
     private final int windowBytes;
     private final int maxMessageBytes;
@@ -47,7 +52,7 @@ public final class MessageDeframer {
     /** Sends a WINDOW_UPDATE for the stream. */
     private final IntConsumer windowUpdateSender;
 
-    private final ArrayDeque<Message> completeMessages = new ArrayDeque<>(2);
+    private ArrayDeque<Message> completeMessages = new ArrayDeque<>(2);
     private final byte[] prefix = new byte[PREFIX_BYTES];
     private int prefixBytesReceived;
     private byte @Nullable [] body;
@@ -71,9 +76,6 @@ public final class MessageDeframer {
      */
     private int completedEarlyCreditBytes;
 
-    private boolean reassemblingLargeMessage;
-    private boolean reservationGranted;
-    private int reservationBytes;
     private boolean endStreamReceived;
     private boolean discarded;
 
@@ -108,25 +110,7 @@ public final class MessageDeframer {
      */
     public Optional<Status> onData(byte[] bytes, int offset, int length, int flowControlledBytes)
             throws Http2ConnectionException {
-        // A large message must release its reservation before the next message begins.
-        int remaining = remainingLargeMessageBytes();
-        if (remaining == 0 || remaining >= length) {
-            return processData(bytes, offset, length, flowControlledBytes);
-        }
-        processData(bytes, offset, remaining, remaining);
-        return processData(
-                bytes, offset + remaining, length - remaining, flowControlledBytes - remaining);
-    }
-
-    private synchronized int remainingLargeMessageBytes() {
-        return reassemblingLargeMessage ? bodyLength - bodyBytesReceived : 0;
-    }
-
-    private Optional<Status> processData(
-            byte[] bytes, int offset, int length, int flowControlledBytes)
-            throws Http2ConnectionException {
         Optional<Status> failure;
-        Runnable budgetAction;
         int increment;
         synchronized (this) {
             if (discarded) {
@@ -139,11 +123,9 @@ public final class MessageDeframer {
             }
             addBufferedBytes(length);
             failure = deframe(bytes, offset, offset + length);
-            budgetAction = endReservation();
             returnEarlyCredit();
             increment = takeWindowIncrement(flowControlledBytes - length);
         }
-        budgetAction.run();
         sendWindowUpdate(increment);
         return failure;
     }
@@ -198,11 +180,6 @@ public final class MessageDeframer {
         // The declared length is untrusted, so the buffer grows only with the bytes actually
         // received.
         body = new byte[Math.min(length, 2 * availableBytes)];
-        reassemblingLargeMessage = length > windowBytes / 2 - PREFIX_BYTES;
-        if (reassemblingLargeMessage) {
-            reservationBytes = length;
-            reservationGranted = budget.reserve(this, length);
-        }
         return Optional.empty();
     }
 
@@ -225,60 +202,46 @@ public final class MessageDeframer {
     }
 
     /**
-     * Ends the reservation of a complete or discarded message. Complete messages count against the
-     * connection's buffer limit instead.
-     *
-     * @return the action that updates the budget. Run it after releasing the monitor, because the
-     *     budget may immediately call another deframer
-     */
-    private Runnable endReservation() {
-        if (!reassemblingLargeMessage || body != null && !discarded) {
-            return NO_OP;
-        }
-        reassemblingLargeMessage = false;
-        if (!reservationGranted) {
-            return () -> budget.cancel(this);
-        }
-        reservationGranted = false;
-        int bytes = reservationBytes;
-        return () -> budget.release(bytes);
-    }
-
-    /**
-     * Returns flow-control credit for the received part of a large message, if that message has a
-     * reservation, has been requested and is the next to be delivered.
+     * Returns flow-control credit for a large message, if it has been requested, is the next to be
+     * delivered and has a reservation.
      */
     private void returnEarlyCredit() {
-        if (reassemblingLargeMessage
-                && reservationGranted
+        if (body == null || bodyLength <= windowBytes / 2 - PREFIX_BYTES) return;
+        int creditBytes =
+                Math.clamp(
+                        (long) PREFIX_BYTES + bodyBytesReceived + MAX_ADVANCE_CREDIT_BYTES,
+                        0,
+                        (int) Math.min(Integer.MAX_VALUE, (long) PREFIX_BYTES + bodyLength));
+        if (creditBytes > earlyCreditBytes
                 && demand > 0
-                && completeMessages.isEmpty()) {
-            int receivedBytes = PREFIX_BYTES + bodyBytesReceived;
-            pendingCredit += receivedBytes - earlyCreditBytes;
-            earlyCreditBytes = receivedBytes;
+                && completeMessages.isEmpty()
+                && budget.tryReserve(bodyLength)) {
+            pendingCredit += creditBytes - earlyCreditBytes;
+            earlyCreditBytes = creditBytes;
         }
     }
 
-    /** Called when the budget grants the reservation for the message being reassembled. */
-    void onReservationGranted(int bytes) {
-        int increment;
-        boolean staleGrant;
-        synchronized (this) {
-            staleGrant =
-                    discarded
-                            || !reassemblingLargeMessage
-                            || reservationGranted
-                            || bytes != reservationBytes;
-            if (!staleGrant) {
-                reservationGranted = true;
-                returnEarlyCredit();
-            }
-            increment = takeWindowIncrement(0);
-        }
-        if (staleGrant) {
-            budget.release(bytes);
-        }
-        sendWindowUpdate(increment);
+    /** Asks the budget again for the reservation of the message that is being reassembled. */
+    public void resume() {
+        request(0);
+    }
+
+    /** Returns the heap that the complete and incomplete messages occupy. */
+    public synchronized long retainedBytes() {
+        long unusedBytes = body == null ? 0 : body.length - bodyBytesReceived;
+        return bufferedBytes
+                + unusedBytes
+                + (long) completeMessages.size() * MESSAGE_OVERHEAD_BYTES;
+    }
+
+    /** Returns whether a message is incomplete. */
+    public synchronized boolean hasPartialMessage() {
+        return !discarded && (body != null || prefixBytesReceived > 0);
+    }
+
+    /** Returns whether flow control permits the peer to send. */
+    public synchronized boolean isWindowOpen() {
+        return receiveWindow > 0;
     }
 
     /** Records that the peer has sent END_STREAM. */
@@ -315,6 +278,8 @@ public final class MessageDeframer {
             }
             demand--;
             message = completeMessages.poll();
+            // A deque never shrinks, and a burst of tiny messages would leave it large.
+            if (completeMessages.isEmpty()) completeMessages = new ArrayDeque<>(2);
             int bytes = PREFIX_BYTES + message.bytes().length;
             addBufferedBytes(-bytes);
             pendingCredit += bytes - completedEarlyCreditBytes;
@@ -341,19 +306,11 @@ public final class MessageDeframer {
     }
 
     /** Releases all buffered data and drops any that arrives later. */
-    public void discard() {
-        Runnable budgetAction;
-        synchronized (this) {
-            if (discarded) {
-                return;
-            }
-            discarded = true;
-            completeMessages.clear();
-            body = null;
-            addBufferedBytes(-bufferedBytes);
-            budgetAction = endReservation();
-        }
-        budgetAction.run();
+    public synchronized void discard() {
+        discarded = true;
+        completeMessages.clear();
+        body = null;
+        addBufferedBytes(-bufferedBytes);
     }
 
     private void addBufferedBytes(int bytes) {

@@ -1,77 +1,25 @@
 package io.quorate.api.http.grpc;
 
-import java.util.ArrayDeque;
-
 /**
- * Limits the total size of the large messages that one connection reassembles concurrently.
+ * Decides when a call may receive a large message.
  *
  * <p>A message larger than its stream's window can complete only if the window is replenished
- * before delivery. If all streams were replenished, a client could leave thousands of messages half
- * sent; if none were, large messages would never complete. Reservations are therefore granted in
- * FIFO order while they fit, and always at least one. Waiting streams buffer at most one window
- * each. There is no deadlock, because a granted message can always complete.
- *
- * <p>Thread-safe.
+ * before delivery. If all streams were replenished, clients could leave thousands of messages half
+ * sent; if none were, large messages would never complete. A message therefore needs a reservation,
+ * and its stream buffers at most one window until then. There is no deadlock, because a message
+ * with a reservation can always complete.
  */
-public final class ReassemblyBudget {
-    private record Waiter(MessageDeframer deframer, int bytes) {}
-
-    private final long capacityBytes;
-    private long reservedBytes;
-    private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
-
-    public ReassemblyBudget(long capacityBytes) {
-        this.capacityBytes = capacityBytes;
-    }
+@FunctionalInterface
+public interface ReassemblyBudget {
+    /** Grants every reservation. */
+    ReassemblyBudget UNLIMITED = messageBytes -> true;
 
     /**
-     * Requests a reservation.
+     * Requests a reservation for the next message, unless it has one. Called under the deframer's
+     * monitor; must not block.
      *
-     * @return true if it was granted immediately. Otherwise {@link
-     *     MessageDeframer#onReservationGranted} is called later, unless {@link #cancel} is called
-     *     first
+     * @return whether the reservation is held. Otherwise the implementation calls {@link
+     *     MessageDeframer#resume} when it is worth asking again
      */
-    synchronized boolean reserve(MessageDeframer deframer, int bytes) {
-        if (waiters.isEmpty() && fits(bytes)) {
-            reservedBytes += bytes;
-            return true;
-        }
-        waiters.add(new Waiter(deframer, bytes));
-        return false;
-    }
-
-    private boolean fits(int bytes) {
-        return reservedBytes == 0 || reservedBytes + bytes <= capacityBytes;
-    }
-
-    /** Releases a granted reservation and grants waiting ones that now fit. */
-    void release(int bytes) {
-        synchronized (this) {
-            reservedBytes -= bytes;
-        }
-        grantWaitingReservations();
-    }
-
-    /** Cancels a reservation that has not been granted yet. */
-    void cancel(MessageDeframer deframer) {
-        synchronized (this) {
-            waiters.removeIf(waiter -> waiter.deframer() == deframer);
-        }
-        grantWaitingReservations();
-    }
-
-    private void grantWaitingReservations() {
-        while (true) {
-            Waiter nextWaiter;
-            synchronized (this) {
-                nextWaiter = waiters.peek();
-                if (nextWaiter == null || !fits(nextWaiter.bytes())) {
-                    return;
-                }
-                waiters.poll();
-                reservedBytes += nextWaiter.bytes();
-            }
-            nextWaiter.deframer().onReservationGranted(nextWaiter.bytes());
-        }
-    }
+    boolean tryReserve(int messageBytes);
 }

@@ -20,7 +20,6 @@ public final class HpackDecoder {
 
     private final HpackHeaderTable table;
     private final int maxListBytes;
-    private byte[] scratch = new byte[256];
 
     private byte[] block = EMPTY;
     private int position;
@@ -49,6 +48,14 @@ public final class HpackDecoder {
         block = bytes;
         position = offset;
         end = offset + length;
+        try {
+            return decodeFields();
+        } finally {
+            block = EMPTY;
+        }
+    }
+
+    private ReceivedHeaders decodeFields() throws Http2ConnectionException {
         ReceivedHeaders headers = new ReceivedHeaders();
         long listBytes = 0;
         boolean fieldSeen = false;
@@ -64,8 +71,12 @@ public final class HpackDecoder {
             fieldSeen = true;
             listBytes += decodeField(firstByte, headers, listBytes);
         }
-        block = EMPTY;
         return headers;
+    }
+
+    /** Returns the size of the dynamic table, as defined in RFC 7541 §4.1. */
+    public int tableBytes() {
+        return table.sizeBytes();
     }
 
     /** Decodes one field and returns its contribution to the list size. */
@@ -126,16 +137,9 @@ public final class HpackDecoder {
         if (!huffmanEncoded) {
             return new String(block, start, (int) length, StandardCharsets.ISO_8859_1);
         }
-        int maxDecodedBytes = (int) length * 8 / 5 + 1;
-        if (scratch.length < maxDecodedBytes) {
-            scratch = new byte[maxDecodedBytes];
-        }
-        int decodedLength = HuffmanDecoder.decode(block, start, (int) length, scratch);
-        String text = new String(scratch, 0, decodedLength, StandardCharsets.ISO_8859_1);
-        if (scratch.length > 8192) {
-            scratch = new byte[256];
-        }
-        return text;
+        byte[] decoded = new byte[(int) length * 8 / 5 + 1];
+        int decodedLength = HuffmanDecoder.decode(block, start, (int) length, decoded);
+        return new String(decoded, 0, decodedLength, StandardCharsets.ISO_8859_1);
     }
 
     private int readByte() throws Http2ConnectionException {

@@ -5,11 +5,16 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.memory.ServerMemory.Priority;
+import io.quorate.api.http.memory.StallDetector;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,6 +40,8 @@ import java.util.function.Supplier;
  *       queued in its stream, and {@link #send} blocks while that queue exceeds its limit.
  *   <li>Control frames are never delayed. A peer that provokes more than {@link #MAX_CONTROL_BYTES}
  *       of them without reading is treated as a flood.
+ *   <li>The queues and the write buffer are charged to the server's memory. An idle writer has no
+ *       buffer.
  * </ul>
  *
  * <p>Thread-safe. Lock order: this lock, then the monitor of a call.
@@ -46,9 +53,18 @@ public final class Http2Writer {
      */
     public static final int READY_THRESHOLD_BYTES = 32 << 10;
 
-    static final int MAX_BUFFER_BYTES = 128 << 10;
+    /** The size of the chunks in which a large message is queued. */
+    public static final int CHUNK_BYTES = 32 << 10;
+
+    static final int MAX_BUFFER_BYTES = 64 << 10;
     static final int MAX_CONTROL_BYTES = 1 << 20;
-    private static final int INITIAL_BUFFER_BYTES = 8 << 10;
+    private static final byte[] EMPTY = {};
+
+    /**
+     * The room that the write buffer leaves for further frames, such as trailers, when it grows.
+     */
+    private static final int BUFFER_SLACK_BYTES = 256;
+
     private static final int DEFAULT_HEADER_TABLE_BYTES = 4096;
 
     /** A dynamic table size update to zero (RFC 7541 §6.3). */
@@ -63,6 +79,8 @@ public final class Http2Writer {
     private final ReentrantLock lock = new ReentrantLock();
     private final ByteSink sink;
     private final Executor executor;
+    private final ServerMemory memory;
+    private final BufferCharge charge;
     private final LongConsumer sentBytesListener;
     private final int maxStreamQueueBytes;
     private final Runnable onFailure;
@@ -71,8 +89,8 @@ public final class Http2Writer {
 
     private final AtomicInteger activeTasks = new AtomicInteger();
 
-    private byte[] buffer = new byte[INITIAL_BUFFER_BYTES];
-    private byte[] spareBuffer = new byte[INITIAL_BUFFER_BYTES];
+    private byte[] buffer = EMPTY;
+    private byte[] spareBuffer = EMPTY;
     private int length;
     private int controlBytes;
     private boolean writing;
@@ -82,16 +100,16 @@ public final class Http2Writer {
     private long connectionWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
     private int initialWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
     private int maxFrameBytes = Http2Frames.DEFAULT_MAX_FRAME_BYTES;
-    private final ArrayDeque<OutboundStream> readyStreams = new ArrayDeque<>();
+    private final ArrayDeque<OutboundStream> readyStreams = new ArrayDeque<>(1);
 
     /**
      * Streams that wait only for the connection window. They are served first, in order, when it
      * opens.
      */
-    private final ArrayDeque<OutboundStream> blockedOnConnectionWindow = new ArrayDeque<>();
+    private final ArrayDeque<OutboundStream> blockedOnConnectionWindow = new ArrayDeque<>(1);
 
     /** Client streams that wait because of the server's SETTINGS_MAX_CONCURRENT_STREAMS. */
-    private final ArrayDeque<OutboundStream> pendingStreams = new ArrayDeque<>();
+    private final ArrayDeque<OutboundStream> pendingStreams = new ArrayDeque<>(1);
 
     private long maxStreams = Long.MAX_VALUE;
     private int openStreamCount;
@@ -115,6 +133,7 @@ public final class Http2Writer {
     public Http2Writer(
             ByteSink sink,
             Executor executor,
+            ServerMemory memory,
             LongConsumer sentBytesListener,
             int maxStreamQueueBytes,
             long overloadThresholdBytes,
@@ -122,6 +141,8 @@ public final class Http2Writer {
             Runnable onOverloadCleared) {
         this.sink = sink;
         this.executor = executor;
+        this.memory = memory;
+        this.charge = new BufferCharge(memory);
         this.sentBytesListener = sentBytesListener;
         this.maxStreamQueueBytes = maxStreamQueueBytes;
         this.overloadThresholdBytes = overloadThresholdBytes;
@@ -292,7 +313,7 @@ public final class Http2Writer {
             byte @Nullable [] trailers) {
         lock.lock();
         try {
-            if (message != null && !awaitCapacity(stream)) {
+            if (message != null && !awaitCapacity(stream, maxStreamQueueBytes)) {
                 return false;
             }
             if (stream.ended || closed || stream.trailers != null) {
@@ -321,6 +342,91 @@ public final class Http2Writer {
     }
 
     /**
+     * Returns whether the server has memory to queue a message. If memory is short, a peer that
+     * keeps up with its output takes precedence over one that has a backlog.
+     */
+    public boolean hasMemoryFor(OutboundStream stream, int messageBytes) {
+        if (memory.hasRoom(messageBytes, Priority.BULK)) return true;
+        lock.lock();
+        try {
+            if (stream.pendingBytes + (long) messageBytes <= BufferCharge.FREE_BYTES) return true;
+            boolean keepsUp =
+                    pendingBytes == 0
+                            && messageBytes <= Math.min(stream.sendWindow, connectionWindow);
+            return keepsUp && memory.hasRoom(messageBytes, Priority.NORMAL);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Announces a message of the given size, which the caller then sends in chunks. */
+    public void beginChunkedMessage(OutboundStream stream, long messageBytes) {
+        lock.lock();
+        try {
+            stream.chunkedMessageEnd = stream.sentBytes + stream.pendingBytes + messageBytes;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Flushes, and blocks until less than one chunk is queued in the stream.
+     *
+     * @return false if the stream has ended
+     */
+    public boolean awaitChunkCapacity(OutboundStream stream) {
+        flush();
+        lock.lock();
+        try {
+            return awaitCapacity(stream, CHUNK_BYTES);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns whether the stream or the connection has ended, so that output is discarded. */
+    public boolean hasEnded(OutboundStream stream) {
+        lock.lock();
+        try {
+            return stream.ended || closed;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Returns whether the peer has stopped reading the stream for too long. Called once per {@link
+     * StallDetector#CHECK_INTERVAL}.
+     *
+     * <p>A sender that is blocked may hold a pinned revision and memory of any pool. Otherwise the
+     * stream holds only its queue, and may keep it for as long as nobody needs that memory.
+     *
+     * @param holdsReservation whether the stream holds a part of the requests pool
+     */
+    public boolean checkStalled(OutboundStream stream, boolean holdsReservation) {
+        lock.lock();
+        try {
+            if (stream.pendingBytes == 0) {
+                stream.stallDetector = null;
+                return false;
+            }
+            if (stream.stallDetector == null) stream.stallDetector = new StallDetector();
+            boolean evictable =
+                    holdsReservation
+                            || stream.blockedSenders > 0
+                            || stream.isInChunkedMessage()
+                            || overloaded
+                            || memory.isLow();
+            return stream.stallDetector.check(
+                    evictable ? Math.min(stream.pendingBytes, CHUNK_BYTES) : 0,
+                    stream.sentBytes,
+                    overloaded || memory.isContended());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
      * Discards the stream's queued output and ends it with trailers. If a message has been partly
      * sent, resets the stream instead, because the truncated message would mask the status.
      *
@@ -334,7 +440,7 @@ public final class Http2Writer {
             OutboundStream stream, byte[] trailersOnly, byte[] trailers) {
         lock.lock();
         try {
-            if (stream.firstMessageOffset > 0) {
+            if (stream.firstMessageOffset > 0 || stream.isInChunkedMessage()) {
                 return abort(stream, Http2ErrorCode.CANCEL);
             }
             boolean headersSent = stream.responded && stream.headers == null;
@@ -361,12 +467,14 @@ public final class Http2Writer {
         }
     }
 
-    private boolean awaitCapacity(OutboundStream stream) {
-        while (stream.pendingBytes >= maxStreamQueueBytes && !stream.ended && !closed) {
+    private boolean awaitCapacity(OutboundStream stream, int limitBytes) {
+        while (stream.pendingBytes >= limitBytes && !stream.ended && !closed) {
             if (stream.capacityAvailable == null) {
                 stream.capacityAvailable = lock.newCondition();
             }
+            stream.blockedSenders++;
             stream.capacityAvailable.awaitUninterruptibly();
+            stream.blockedSenders--;
         }
         return !stream.ended && !closed;
     }
@@ -384,7 +492,9 @@ public final class Http2Writer {
                 return;
             }
             controlBytes += frame.length;
-            if (controlBytes > MAX_CONTROL_BYTES) {
+            if (controlBytes > MAX_CONTROL_BYTES
+                    || controlBytes > BufferCharge.FREE_BYTES
+                            && !memory.hasRoom(0, BufferCharge.priorityOf(controlBytes))) {
                 throw new Http2ConnectionException(
                         Http2ErrorCode.ENHANCE_YOUR_CALM, "too many control frames");
             }
@@ -457,6 +567,7 @@ public final class Http2Writer {
         stream.headers = null;
         stream.trailers = null;
         signalCapacity(stream);
+        updateCharge();
         return true;
     }
 
@@ -725,6 +836,7 @@ public final class Http2Writer {
             readyStreams.clear();
             blockedOnConnectionWindow.clear();
             length = 0;
+            charge.close();
         } finally {
             lock.unlock();
         }
@@ -739,7 +851,7 @@ public final class Http2Writer {
                 fillBuffer();
                 if (length == 0 || closed) {
                     writing = false;
-                    shrinkBuffers();
+                    releaseBuffers();
                     if (!closeWhenDrained || !readyStreams.isEmpty() && !closed) {
                         return;
                     }
@@ -784,13 +896,15 @@ public final class Http2Writer {
         }
     }
 
-    private void shrinkBuffers() {
-        if (buffer.length > INITIAL_BUFFER_BYTES) {
-            buffer = new byte[INITIAL_BUFFER_BYTES];
-        }
-        if (spareBuffer.length > INITIAL_BUFFER_BYTES) {
-            spareBuffer = new byte[INITIAL_BUFFER_BYTES];
-        }
+    private void releaseBuffers() {
+        buffer = EMPTY;
+        spareBuffer = EMPTY;
+        length = 0;
+        updateCharge();
+    }
+
+    private void updateCharge() {
+        charge.forceResize(pendingBytes + buffer.length + spareBuffer.length);
     }
 
     private void scheduleIfSendable(OutboundStream stream) {
@@ -810,7 +924,7 @@ public final class Http2Writer {
                     connectionWindow > 0 && !blockedOnConnectionWindow.isEmpty()
                             ? blockedOnConnectionWindow.poll()
                             : readyStreams.poll();
-            if (stream == null) return;
+            if (stream == null) break;
             if (stream.ended) {
                 stream.scheduled = false;
                 continue;
@@ -845,6 +959,7 @@ public final class Http2Writer {
                 blockedOnConnectionWindow.add(stream);
             }
         }
+        updateCharge();
     }
 
     private void putData(OutboundStream stream) {
@@ -879,6 +994,7 @@ public final class Http2Writer {
             }
         }
         stream.pendingBytes -= count;
+        stream.sentBytes += count;
         subtractPendingBytes(count);
         if (stream.pendingBytes < maxStreamQueueBytes) {
             signalCapacity(stream);
@@ -963,9 +1079,11 @@ public final class Http2Writer {
 
     private void ensureCapacity(int count) {
         if (buffer.length < length + count) {
-            byte[] newBuffer = new byte[Math.max(buffer.length * 2, length + count)];
-            System.arraycopy(buffer, 0, newBuffer, 0, length);
-            buffer = newBuffer;
+            buffer =
+                    Arrays.copyOf(
+                            buffer,
+                            Math.max(buffer.length * 2, length + count + BUFFER_SLACK_BYTES));
+            updateCharge();
         }
     }
 }

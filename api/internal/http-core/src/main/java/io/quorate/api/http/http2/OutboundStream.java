@@ -1,5 +1,7 @@
 package io.quorate.api.http.http2;
 
+import io.quorate.api.http.memory.StallDetector;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
@@ -51,6 +53,18 @@ public final class OutboundStream {
     /** The number of message bytes that have not been sent. */
     int pendingBytes;
 
+    /** The number of message bytes that have been sent. */
+    long sentBytes;
+
+    /** The value of {@link #sentBytes} at which the latest message sent in chunks is complete. */
+    long chunkedMessageEnd;
+
+    /** The number of threads that wait for queue capacity. */
+    int blockedSenders;
+
+    /** Detects that the peer does not read. Created on first use. */
+    @Nullable StallDetector stallDetector;
+
     /** The unsent trailers, which end the stream; null if there are none. */
     byte @Nullable [] trailers;
 
@@ -88,6 +102,11 @@ public final class OutboundStream {
         this.serverSide = id != 0;
         this.sendWindow = sendWindow;
         this.listener = listener;
+    }
+
+    /** Returns whether a message that is sent in chunks is incomplete. */
+    boolean isInChunkedMessage() {
+        return sentBytes < chunkedMessageEnd;
     }
 
     boolean isSendable() {

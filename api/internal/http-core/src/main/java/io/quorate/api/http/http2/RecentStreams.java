@@ -1,5 +1,7 @@
 package io.quorate.api.http.http2;
 
+import java.util.Arrays;
+
 /**
  * Records, for the 256 highest stream identifiers of a connection, whether the client may still
  * send. A frame that was in flight when the server closed a stream must be ignored, while a frame
@@ -20,30 +22,37 @@ public final class RecentStreams {
         SKIPPED
     }
 
-    /** Each slot holds a stream ID, negated once the client has ended that stream. */
-    private final int[] slots = new int[SLOTS];
+    /**
+     * Each slot holds a stream ID, negated once the client has ended that stream. Grown on demand.
+     */
+    private int[] slots = new int[4];
 
     private int highestStreamId;
 
     /** Records a new stream; identifiers are odd and increasing. */
     public void recordOpened(int streamId) {
         highestStreamId = streamId;
+        if (slotIndex(streamId) >= slots.length) slots = Arrays.copyOf(slots, SLOTS);
         slots[slotIndex(streamId)] = streamId;
     }
 
     /** Records the client's END_STREAM or RST_STREAM. */
     public void recordEnded(int streamId) {
-        if (slots[slotIndex(streamId)] == streamId) slots[slotIndex(streamId)] = -streamId;
+        if (slot(streamId) == streamId) slots[slotIndex(streamId)] = -streamId;
     }
 
     public State state(int streamId) {
-        int slotValue = slots[slotIndex(streamId)];
+        int slotValue = slot(streamId);
         if (slotValue == streamId
                 || streamId > highestStreamId
                 || highestStreamId - streamId >= 2 * SLOTS) {
             return State.MAY_SEND;
         }
         return slotValue == -streamId ? State.ENDED : State.SKIPPED;
+    }
+
+    private int slot(int streamId) {
+        return slotIndex(streamId) < slots.length ? slots[slotIndex(streamId)] : 0;
     }
 
     private static int slotIndex(int streamId) {

@@ -8,8 +8,7 @@ import java.lang.management.ManagementFactory;
  * Divides the process's open file limit ({@code ulimit -n}) between client connections and
  * everything else. Thread-safe.
  *
- * <p>Clients must never exhaust the file descriptors: storage needs new files to make progress, and
- * Helidon closes a listener permanently after one failed {@code accept}.
+ * <p>Clients must never exhaust the file descriptors: storage needs new files to make progress.
  */
 public final class FileDescriptors {
     /**

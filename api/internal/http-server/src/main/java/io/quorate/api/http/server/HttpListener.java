@@ -1,11 +1,15 @@
 package io.quorate.api.http.server;
 
+import io.helidon.webserver.Router;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.server.accept.ConnectionAcceptor;
 import io.quorate.api.http.server.accept.ProtocolSelector;
+import io.quorate.api.http.server.helidon.StreamConnectionContext;
 import io.quorate.api.http.server.http1.Http1Selector;
 import io.quorate.api.http.server.http1.ReadHeaderTimeout;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
@@ -26,6 +30,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 import javax.net.ssl.SSLContext;
@@ -35,14 +41,33 @@ public final class HttpListener implements AutoCloseable {
     /** The maximum time that a client may take to send a request head. */
     public static final Duration READ_HEADER_TIMEOUT = Duration.ofMinutes(5);
 
+    /** The bound URL. */
     private final MemberUrl url;
-    private final WebServer webServer;
-    private final ReadHeaderTimeout headerTimeout;
 
-    private HttpListener(MemberUrl url, WebServer webServer, ReadHeaderTimeout headerTimeout) {
+    private final ConnectionAcceptor acceptor;
+    private final ReadHeaderTimeout headerTimeout;
+    private final Router router;
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+
+    private HttpListener(
+            MemberUrl url,
+            ServerSocketChannel serverSocket,
+            WebServerConfig config,
+            ProtocolSelector protocols,
+            Router router,
+            ReadHeaderTimeout headerTimeout,
+            ServerMemory memory) {
         this.url = url;
-        this.webServer = webServer;
+        this.router = router;
         this.headerTimeout = headerTimeout;
+        var listenerContext = new StreamHttpServer.DefaultListenerContext(config, executor);
+        this.acceptor =
+                new ConnectionAcceptor(
+                        serverSocket,
+                        config,
+                        protocols,
+                        socket -> new StreamConnectionContext(socket, listenerContext, router),
+                        memory);
     }
 
     /**
@@ -114,7 +139,23 @@ public final class HttpListener implements AutoCloseable {
             Optional<TlsContexts> tls,
             boolean reusePort,
             Consumer<WebServerConfig.Builder> customizer) {
-        return start(url, routing, handler, tls, reusePort, READ_HEADER_TIMEOUT, customizer);
+        return start(url, routing, handler, tls, reusePort, ServerMemory.DEFAULT, customizer);
+    }
+
+    /**
+     * Starts a listener whose connections are charged to the given memory. Pass the same instance
+     * in the settings of its {@link GrpcEndpoint}.
+     */
+    public static HttpListener start(
+            MemberUrl url,
+            HttpRouting.Builder routing,
+            Optional<HttpHandler> handler,
+            Optional<TlsContexts> tls,
+            boolean reusePort,
+            ServerMemory memory,
+            Consumer<WebServerConfig.Builder> customizer) {
+        return start(
+                url, routing, handler, tls, reusePort, memory, READ_HEADER_TIMEOUT, customizer);
     }
 
     /**
@@ -128,93 +169,99 @@ public final class HttpListener implements AutoCloseable {
             Optional<HttpHandler> handler,
             Optional<TlsContexts> tls,
             boolean reusePort,
+            ServerMemory memory,
             Duration readHeaderTimeout,
             Consumer<WebServerConfig.Builder> customizer) {
         ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(readHeaderTimeout);
-        WebServerConfig.Builder config = webServerBuilder(routing);
+        WebServerConfig.Builder builder = webServerBuilder(routing);
         handler.ifPresent(httpHandler ->
-                config.addConnectionSelector(new Http1Selector(httpHandler, headerTimeout)));
-        customizer.accept(config);
-        ProtocolSelector.install(
-                config,
-                url.isSecure() ? Optional.of(sslContext(tls)) : Optional.empty(),
-                url.isUnixSocket() ? url.socketPath().toString() : url.hostPort());
-        try {
-            if (url.isUnixSocket()) {
-                configureUnixSocket(config, url);
-            } else {
-                configureTcpPort(config, url, reusePort);
-            }
-            return new HttpListener(url, startWebServer(config, url, reusePort), headerTimeout);
-        } catch (IOException e) {
-            throw bindError(url, e);
-        } catch (RuntimeException e) {
-            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-                if (cause instanceof IOException ioException) throw bindError(url, ioException);
-            }
-            throw e;
-        }
-    }
-
-    private static void configureUnixSocket(WebServerConfig.Builder config, MemberUrl url)
-            throws IOException {
-        Files.deleteIfExists(url.socketPath());
-        config.bindAddress(UnixDomainSocketAddress.of(url.socketPath()));
+                builder.addConnectionSelector(
+                        new Http1Selector(httpHandler, headerTimeout, memory)));
+        customizer.accept(builder);
+        WebServerConfig config = builder.buildPrototype();
+        ProtocolSelector protocols =
+                new ProtocolSelector(
+                        url.isSecure() ? Optional.of(sslContext(tls)) : Optional.empty(),
+                        url.isUnixSocket() ? url.socketPath().toString() : url.hostPort(),
+                        config.connectionSelectors());
+        Router router = Router.builder().addRouting(routing).build();
+        router.beforeStart();
+        ServerSocketChannel serverSocket = bind(url, reusePort, config.backlog());
+        MemberUrl boundUrl =
+                url.isUnixSocket() || url.port() != 0
+                        ? url
+                        : MemberUrl.of(
+                                url.scheme(), url.host(), serverSocket.socket().getLocalPort());
+        HttpListener listener =
+                new HttpListener(
+                        boundUrl, serverSocket, config, protocols, router, headerTimeout, memory);
+        listener.acceptor.start();
+        return listener;
     }
 
     private static SSLContext sslContext(Optional<TlsContexts> tls) {
         return tls.orElseThrow().listenerContext("rejected connection on client endpoint");
     }
 
-    private static void configureTcpPort(
-            WebServerConfig.Builder config, MemberUrl url, boolean reusePort) {
-        InetSocketAddress address = url.address();
-        config.address(address.getAddress()).port(address.getPort());
-        if (reusePort) config.putListenerSocketOption(StandardSocketOptions.SO_REUSEPORT, true);
-    }
-
-    private static WebServer startWebServer(
-            WebServerConfig.Builder config, MemberUrl url, boolean reusePort) throws IOException {
-        WebServer webServer = config.build();
+    private static ServerSocketChannel bind(MemberUrl url, boolean reusePort, int backlog) {
         try {
-            webServer.start();
-        } catch (RuntimeException e) {
-            webServer.stop();
-            throw e;
+            ServerSocketChannel socket =
+                    url.isUnixSocket()
+                            ? ServerSocketChannel.open(StandardProtocolFamily.UNIX)
+                            : ServerSocketChannel.open();
+            try {
+                if (url.isUnixSocket()) {
+                    Files.deleteIfExists(url.socketPath());
+                    return socket.bind(UnixDomainSocketAddress.of(url.socketPath()), backlog);
+                }
+                if (reusePort) socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+                // Unlike the channel, its adapter reports an unresolved host as an IOException.
+                socket.socket().bind(url.address(), backlog);
+                return socket;
+            } catch (IOException e) {
+                socket.close();
+                throw e;
+            }
+        } catch (IOException e) {
+            throw bindError(url, e);
         }
-        if (webServer.isRunning()) return webServer;
-        // Helidon only logs the cause. Whatever occupied the address probably still does, so probe
-        // it again for a precise error.
-        checkBindable(List.of(url), reusePort);
-        throw new IOException("see the previous log line for the cause, then restart the member");
     }
 
     static WebServerConfig.Builder webServerBuilder(HttpRouting.Builder routing) {
         return WebServer.builder()
-                // The server controls when listeners close, not a JVM shutdown hook.
-                .shutdownHook(false)
                 .featuresDiscoverServices(false)
+                .protocolsDiscoverServices(false)
                 // Helidon leaves Nagle's algorithm enabled. When two responses are sent in quick
                 // succession, the second then waits up to 40 ms for a delayed ACK.
                 .connectionOptions(options -> options.tcpNoDelay(true))
                 .routing(routing);
     }
 
-    /** Loads Helidon's classes by building a web server that is never started. */
+    /** Loads Helidon's classes by building a configuration that is never used. */
     public static void preloadClasses() {
-        webServerBuilder(HttpRouting.builder()).build();
+        new StreamHttpServer(HttpRouting.builder(), ServerMemory.UNLIMITED).close();
     }
 
     /** Returns the bound URL. If port 0 was requested, it has the assigned port. */
     public MemberUrl boundUrl() {
-        if (url.isUnixSocket() || url.port() != 0) return url;
-        return MemberUrl.of(url.scheme(), url.host(), webServer.port());
+        return url;
     }
 
     @Override
     public void close() {
-        webServer.stop();
+        acceptor.close();
+        router.afterStop();
         headerTimeout.close();
+        executor.shutdownNow();
+        if (url.isUnixSocket()) deleteSocketFile();
+    }
+
+    private void deleteSocketFile() {
+        try {
+            Files.deleteIfExists(url.socketPath());
+        } catch (IOException e) {
+            // The next start deletes it, or reports why it cannot.
+        }
     }
 
     private static ConfigException bindError(MemberUrl url, IOException failure) {

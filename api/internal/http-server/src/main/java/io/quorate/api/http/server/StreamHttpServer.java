@@ -11,10 +11,11 @@ import io.helidon.webserver.ListenerContext;
 import io.helidon.webserver.Router;
 import io.helidon.webserver.http.DirectHandlers;
 import io.helidon.webserver.http.HttpRouting;
-import io.helidon.webserver.http1.Http1Config;
-import io.helidon.webserver.http1.Http1ConnectionSelector;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.StreamConnectionContext;
 import io.quorate.api.http.server.helidon.StreamSocket;
+import io.quorate.api.http.server.http1.Http1Selector;
 import io.quorate.api.http.server.http1.ReadHeaderTimeout;
 
 import java.io.IOException;
@@ -35,18 +36,19 @@ public final class StreamHttpServer implements AutoCloseable {
             new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
     private final Router router;
     private final DefaultListenerContext listenerContext;
-    private final Http1ConnectionSelector http1Selector;
+    private final Http1Selector http1Selector;
 
-    /** Creates a server for the given routes. */
-    public StreamHttpServer(HttpRouting.Builder routing) {
+    /**
+     * Creates a server for the given routes.
+     *
+     * @param memory is charged for requests and responses; the acceptor limits the connections
+     */
+    public StreamHttpServer(HttpRouting.Builder routing, ServerMemory memory) {
         this.router = Router.builder().addRouting(routing).build();
         this.listenerContext =
                 new DefaultListenerContext(
                         HttpListener.webServerBuilder(routing).buildPrototype(), executor);
-        this.http1Selector =
-                Http1ConnectionSelector.builder()
-                        .config(Http1Config.builder().addReceiveListener(headerTimeout).build())
-                        .build();
+        this.http1Selector = new Http1Selector(HttpHandler.NONE, headerTimeout, memory);
         router.beforeStart();
     }
 

@@ -19,6 +19,7 @@ import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
@@ -30,6 +31,7 @@ import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.http2.ByteSink;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.accept.ProtocolSelector;
 import io.quorate.api.http.server.helidon.SingleRequestContext;
 import io.quorate.api.http.server.helidon.StreamConnectionContext;
@@ -84,7 +86,7 @@ class HttpListenerFuzzTest {
                     ContentEncodingContext.create(),
                     DirectHandlers.create());
     private final ServerConnectionSelector http1Selector =
-            new Http1Selector(HttpHandler.NONE, HEADER_TIMEOUT);
+            new Http1Selector(HttpHandler.NONE, HEADER_TIMEOUT, ServerMemory.DEFAULT);
     private final ServerConnectionSelector http2Selector =
             new Http2ConnectionSelector(null, Optional.empty());
     private final ProtocolSelector protocolSelector =
@@ -133,6 +135,7 @@ class HttpListenerFuzzTest {
             seeds.add(post + "Content-Length: 3\r\n\r\nabcGET /call HTTP/1.0\r\n\r\n");
             seeds.add(post + "Transfer-Encoding: chunked\r\n\r\n2;a=b\r\nab\r\n0\r\nT: v\r\n\r\n");
             seeds.add(post + "Expect: 100-continue\r\nContent-Length: 1\r\n\r\na\r\n");
+            seeds.add("POST " + path + " HTTP/1.1\nHost: x\r\nContent-Length: 1\n\na");
             seeds.add("HEAD " + path + " HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
             seeds.add(post + "Content-Length: 27\r\n\r\nGET / HTTP/1.1\r\nHost: x\r\n\r\n");
         }
@@ -171,12 +174,15 @@ class HttpListenerFuzzTest {
                         });
                     }
                 };
+        MemoryBudget budget = MemoryBudget.ofHeap(1 << 30);
         new Http1ServerConnection(
                         newConnectionContext(input, readSize),
                         handler,
                         HELIDON_SELECTOR,
-                        HEADER_TIMEOUT)
+                        HEADER_TIMEOUT,
+                        new ServerMemory(budget))
                 .handle(UNLIMITED);
+        budget.pools().forEach(pool -> assertEquals(0, pool.usedBytes(), pool.name()));
         return events;
     }
 

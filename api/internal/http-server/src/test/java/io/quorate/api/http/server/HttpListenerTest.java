@@ -10,6 +10,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.http.server.http2.Http2ConnectionSelector;
 import io.quorate.api.tls.SelfSignedCertificates;
@@ -53,10 +54,7 @@ final class HttpListenerTest {
         assertTrue(config.connectionOptions().tcpNoDelay());
     }
 
-    /**
-     * Helidon only logs a bind failure. Without this check, a member could report that it is
-     * serving clients although its port is not bound.
-     */
+    /** A member must not report that it is serving clients although its port is not bound. */
     @Test
     @Tag("EX-10")
     void addressInUseFailsWithEtcdMessage() throws IOException {
@@ -93,6 +91,7 @@ final class HttpListenerTest {
                                 Optional.of(HttpHandler.NONE),
                                 Optional.empty(),
                                 false,
+                                ServerMemory.DEFAULT,
                                 Duration.ofMillis(1500),
                                 config -> {});
                 Socket slowClient = new Socket("127.0.0.1", listener.boundUrl().port());
@@ -168,7 +167,7 @@ final class HttpListenerTest {
         }
     }
 
-    /** Helidon discards a write that precedes the TLS handshake. */
+    /** A write must not precede the TLS handshake. */
     @Test
     @Timeout(60)
     void grpcOnlyTlsListenerSendsItsSettingsFirst(@TempDir Path directory) throws Exception {
@@ -191,6 +190,23 @@ final class HttpListenerTest {
                 socket.getInputStream().readAllBytes();
             } catch (SSLException | SocketException e) {
                 // Closed during the handshake. A connection that stays open times out instead.
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TLSv1.2", "TLSv1.3"})
+    @Timeout(60)
+    void tlsRecordsMaySpanReads(String protocol, @TempDir Path directory) throws Exception {
+        try (GrpcOnlyServer server = new GrpcOnlyServer(directory);
+                SSLSocket socket = server.connect(protocol)) {
+            // Frames of an unknown type, which the server ignores, and then a PING.
+            write(socket, ("\0@\0x\0\0\0\0\0" + "a".repeat(16_384)).repeat(20));
+            write(socket, "\0\0\10\6\0\0\0\0\0pingpong");
+
+            StringBuilder received = new StringBuilder();
+            while (!received.toString().endsWith("pingpong")) {
+                received.append((char) new DataInputStream(socket.getInputStream()).readByte());
             }
         }
     }

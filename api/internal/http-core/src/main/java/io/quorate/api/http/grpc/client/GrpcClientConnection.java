@@ -23,6 +23,7 @@ import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2FrameReader;
 import io.quorate.api.http.http2.frame.Http2FrameValidator;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.ServerMemory;
 
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +88,6 @@ public final class GrpcClientConnection extends Channel {
     private final HpackDecoder hpackDecoder;
     private final HeaderBlockAssembler headerAssembler;
     private final ConnectionReceiveWindow receiveWindow;
-    private final ReassemblyBudget reassemblyBudget = new ReassemblyBudget(Long.MAX_VALUE);
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final ConcurrentHashMap<Integer, GrpcClientCall<?, ?>> callsByStreamId =
             new ConcurrentHashMap<>();
@@ -145,6 +145,7 @@ public final class GrpcClientConnection extends Channel {
                 new Http2Writer(
                         sink,
                         executor,
+                        ServerMemory.UNLIMITED,
                         bytes -> {},
                         settings.streamQueueBytes(),
                         Long.MAX_VALUE,
@@ -477,7 +478,7 @@ public final class GrpcClientConnection extends Channel {
                 maxMessageBytes,
                 0,
                 bufferedBytes,
-                reassemblyBudget,
+                ReassemblyBudget.UNLIMITED,
                 windowUpdateSender);
     }
 

@@ -8,6 +8,7 @@ import io.grpc.ServerServiceDefinition;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.http2.ByteSink;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
+import io.quorate.api.http.memory.StallDetector;
 
 import java.time.Duration;
 import java.util.Collection;
@@ -18,6 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The state shared by all connections of a server: services, limits, executor and timer. It has no
@@ -32,6 +34,7 @@ public final class GrpcServer {
     private final TrafficListener trafficListener;
     private final Set<GrpcServerConnection> connections = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Void> allConnectionsClosed = new CompletableFuture<>();
+    private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
     private volatile boolean stopping;
 
     /**
@@ -80,7 +83,23 @@ public final class GrpcServer {
         if (stopping) {
             connection.stop();
         }
+        scheduleStallCheck();
         return connection;
+    }
+
+    private void scheduleStallCheck() {
+        if (!stopping && !connections.isEmpty() && stallCheckScheduled.compareAndSet(false, true)) {
+            schedule(this::evictStalledStreams, StallDetector.CHECK_INTERVAL.toNanos());
+        }
+    }
+
+    private void evictStalledStreams() {
+        try {
+            connections.forEach(GrpcServerConnection::evictStalledStreams);
+        } finally {
+            stallCheckScheduled.set(false);
+            scheduleStallCheck();
+        }
     }
 
     /**

@@ -5,6 +5,7 @@ import io.grpc.Codec;
 import io.grpc.Compressor;
 import io.grpc.Context;
 import io.grpc.Decompressor;
+import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -20,10 +21,17 @@ import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.OutboundStream;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.memory.RequestMemory;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.memory.StallDetector;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * An {@code io.grpc.ServerCall} on an HTTP/2 stream.
@@ -47,6 +55,19 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         implements Runnable, ServerStream, OutboundStream.Listener {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http");
 
+    /** The size above which a response of known length is sent in chunks. */
+    private static final int MAX_UNCHUNKED_BYTES = 64 << 10;
+
+    /** A request is held as received, as a parsed message, and as the command made from it. */
+    private static final int REQUEST_COPIES = 3;
+
+    /** What the reservation for a large message includes for the objects of its fields. */
+    private static final int FIELD_ALLOWANCE_BYTES = 4 << 10;
+
+    /** The number of stall checks for which a large message may wait for its reservation. */
+    private static final long MAX_WAITING_CHECKS =
+            ServerMemory.MAX_WAIT.dividedBy(StallDetector.CHECK_INTERVAL);
+
     private enum Event {
         START,
         FAIL,
@@ -67,6 +88,16 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private final Context.CancellableContext context;
     private final OutboundStream outboundStream;
     private final MessageDeframer deframer;
+    private final RequestMemory memory;
+
+    /** Whether the reservation belongs to a delivered message, so that the next one must wait. */
+    private volatile boolean reservationInUse;
+
+    private final AtomicLong receivedBytes = new AtomicLong();
+
+    // Confined to checkInputStalled().
+    private final StallDetector inputStall = new StallDetector();
+    private int waitingChecks;
 
     // Confined to run().
     private ServerCall.Listener<ReqT> listener = new NoopListener<>();
@@ -76,6 +107,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private byte @Nullable [] responseHeaders;
     private boolean responseHeadersSent;
     private byte @Nullable [] pendingResponse;
+    private boolean messageSent;
     private Compressor compressor = Codec.Identity.NONE;
     private boolean compressMessages = true;
 
@@ -99,7 +131,9 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             int streamId,
             ServerMethodDefinition<ReqT, RespT> definition,
             ReceivedHeaders headers,
-            Context.CancellableContext context) {
+            Context.CancellableContext context,
+            RequestMemory memory) {
+        this.memory = memory;
         this.connection = connection;
         this.definition = definition;
         this.method = definition.getMethodDescriptor();
@@ -107,7 +141,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         this.context = context;
         this.outboundStream = connection.writer().newServerStream(streamId, this);
         boolean singleRequest = method.getType().clientSendsOneMessage();
-        this.deframer = connection.newDeframer(streamId, singleRequest ? 1 : 0);
+        this.deframer = connection.newDeframer(streamId, singleRequest ? 1 : 0, this::tryReserve);
         this.startable = !singleRequest;
     }
 
@@ -119,6 +153,33 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public ReceivedHeaders requestHeaders() {
         return headers;
+    }
+
+    @Override
+    public RequestMemory memory() {
+        return memory;
+    }
+
+    private boolean tryReserve(int messageBytes) {
+        return !reservationInUse
+                && memory.reserveAsync(
+                        (long) REQUEST_COPIES * messageBytes + FIELD_ALLOWANCE_BYTES,
+                        deframer::resume,
+                        connection.server().executor());
+    }
+
+    /** Charges the undelivered input, and returns false if it does not fit. */
+    private boolean chargeInput() {
+        // Holds the deframer's monitor, so that an outdated size cannot overwrite a newer one.
+        synchronized (deframer) {
+            return memory.setInputBytes(deframer.retainedBytes());
+        }
+    }
+
+    private void discardInput() {
+        deframer.discard();
+        memory.cancel();
+        chargeInput();
     }
 
     // ---- Events from the connection
@@ -134,8 +195,11 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             throws Http2ConnectionException {
         Optional<Status> failureStatus =
                 deframer.onData(bytes, offset, length, flowControlledBytes);
+        receivedBytes.addAndGet(length);
         if (failureStatus.isPresent()) {
             fail(failureStatus.get());
+        } else if (!chargeInput()) {
+            fail(GrpcServerConnection.OVERLOADED);
         } else if (endStream) {
             onRequestEnd();
         } else {
@@ -165,13 +229,35 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             }
             startable = true;
         }
+        discardInput();
         scheduleCallbacks();
+    }
+
+    @Override
+    public void checkInputStalled() {
+        boolean waitingForMemory = memory.isWaiting();
+        waitingChecks = waitingForMemory ? waitingChecks + 1 : 0;
+        boolean incomplete;
+        synchronized (this) {
+            incomplete = !startable;
+        }
+        incomplete |= deframer.hasPartialMessage();
+        long heldBytes =
+                incomplete && !waitingForMemory && !reservationInUse && deframer.isWindowOpen()
+                        ? Math.max(1, memory.reservedBytes())
+                        : 0;
+        ServerMemory serverMemory = connection.settings().memory();
+        if (inputStall.check(heldBytes, receivedBytes.get(), serverMemory.isContended())
+                || waitingChecks > MAX_WAITING_CHECKS) {
+            serverMemory.requests().recordRejection();
+            fail(GrpcServerConnection.OVERLOADED);
+        }
     }
 
     @Override
     public void cancel() {
         connection.writer().discard(outboundStream);
-        deframer.discard();
+        discardInput();
         synchronized (this) {
             if (responseSent || cancelled) {
                 return;
@@ -207,7 +293,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             cancelled = true;
             startable = true;
         }
-        deframer.discard();
+        discardInput();
         // Without a reset, the stream remains open until its trailers have been sent.
         if (streamReset) connection.onStreamClosed(outboundStream.id);
         scheduleCallbacks();
@@ -236,7 +322,8 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      * connection is overloaded.
      */
     private synchronized boolean isDeferrable() {
-        return !started && !cancelled && failure.isOk();
+        // Request streams, such as lease renewals, produce no large response when they start.
+        return !started && !cancelled && failure.isOk() && method.getType().clientSendsOneMessage();
     }
 
     private void scheduleCallbacks() {
@@ -257,6 +344,9 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         try {
             for (Event event = takeEvent(); event != Event.IDLE; event = takeEvent()) {
                 dispatch(event);
+                if (event == Event.FAIL || event == Event.CANCEL || event == Event.COMPLETE) {
+                    memory.release();
+                }
             }
         } finally {
             context.detach(previousContext);
@@ -313,17 +403,12 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                     listener.onCancel();
                 }
                 case COMPLETE -> {
-                    deframer.discard();
+                    discardInput();
                     listener.onComplete();
                     context.cancel(null);
                 }
                 case READY -> listener.onReady();
-                case MESSAGE -> {
-                    Optional<MessageDeframer.Message> message = deframer.poll();
-                    if (message.isPresent()) {
-                        listener.onMessage(parseRequest(message.get()));
-                    }
-                }
+                case MESSAGE -> deliverMessage();
                 case HALF_CLOSE -> listener.onHalfClose();
                 case IDLE -> throw new AssertionError(event);
             }
@@ -372,17 +457,59 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
     }
 
-    private ReqT parseRequest(MessageDeframer.Message message) throws StatusException {
-        if (message.compressed() && decompressor == Codec.Identity.NONE) {
+    /**
+     * Delivers the next message. A single request keeps its reservation until the call ends, and a
+     * message of a request stream until the handler has returned.
+     */
+    private void deliverMessage() throws StatusException {
+        reservationInUse = true;
+        ReqT request = takeRequest();
+        if (method.getType().clientSendsOneMessage()) {
+            if (!memory.retain()) throw GrpcServerConnection.OVERLOADED.asException();
+            if (request != null) listener.onMessage(request);
+            return;
+        }
+        if (request != null) listener.onMessage(request);
+        memory.reserve(0);
+        reservationInUse = false;
+        deframer.resume();
+    }
+
+    /** Reserves memory for the next message and parses it. Returns null if it was discarded. */
+    private @Nullable ReqT takeRequest() throws StatusException {
+        MessageDeframer.Message message = deframer.poll().orElse(null);
+        if (message == null) return null;
+        chargeInput();
+        byte[] bytes = message.compressed() ? decompress(message.bytes()) : message.bytes();
+        ServerMemory serverMemory = connection.settings().memory();
+        long parsedBytes = serverMemory.classifier().parsedBytes(method, bytes);
+        if (parsedBytes - bytes.length > serverMemory.requests().capacityBytes()) {
+            serverMemory.requests().recordRejection();
+            throw Status.RESOURCE_EXHAUSTED
+                    .withDescription(
+                            "grpc: received message has too many fields for the server's memory"
+                                    + " limit; split the request")
+                    .asException();
+        }
+        reserve(parsedBytes + (REQUEST_COPIES - 1L) * bytes.length, bytes.length);
+        return GrpcMessageCodec.parse(method.getRequestMarshaller(), bytes);
+    }
+
+    private byte[] decompress(byte[] compressed) throws StatusException {
+        if (decompressor == Codec.Identity.NONE) {
             throw Status.INTERNAL
                     .withDescription("grpc: compressed flag set with identity or empty encoding")
                     .asException();
         }
-        return GrpcMessageCodec.parse(
-                method.getRequestMarshaller(),
-                message,
-                decompressor,
-                connection.settings().maxMessageBytes());
+        int length =
+                GrpcMessageCodec.decompressedLength(
+                        compressed, decompressor, connection.settings().maxMessageBytes());
+        reserve((long) REQUEST_COPIES * length + FIELD_ALLOWANCE_BYTES, compressed.length);
+        return GrpcMessageCodec.decompress(compressed, decompressor, length);
+    }
+
+    private void reserve(long bytes, long heldBytes) throws StatusException {
+        if (!memory.reserve(bytes, heldBytes)) throw GrpcServerConnection.OVERLOADED.asException();
     }
 
     /** Closes the call after the handler has thrown, unless the handler had already closed it. */
@@ -402,7 +529,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             status = failure;
             cancelled = true;
         }
-        deframer.discard();
+        discardInput();
         pendingResponse = null;
         sendTrailers(status, new Metadata());
         context.cancel(status.asRuntimeException());
@@ -445,6 +572,10 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      * <p>If the method has a single response, the message is held back and sent in one write with
      * the status. Otherwise this method blocks while the call's queue exceeds {@link
      * GrpcServerSettings#streamQueueBytes}.
+     *
+     * <p>A message whose stream is {@link KnownLength} and longer than 64 KiB is never held in
+     * full. It is read in chunks as the client accepts them, and sent uncompressed, because the
+     * length prefix precedes it. This method blocks until the last chunk is queued.
      */
     @Override
     public void sendMessage(RespT message) {
@@ -460,17 +591,51 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 return;
             }
         }
-        boolean uncompressed = compressor == Codec.Identity.NONE || !compressMessages;
-        byte[] framedMessage =
-                uncompressed
-                        ? GrpcMessageCodec.frame(method.getResponseMarshaller(), message)
-                        : GrpcMessageCodec.frame(
-                                method.getResponseMarshaller(), message, compressor);
-        if (method.getType().serverSendsOneMessage() && pendingResponse == null) {
+        byte[] framedMessage;
+        try (InputStream in = method.getResponseMarshaller().stream(message)) {
+            if (in instanceof KnownLength && in.available() > MAX_UNCHUNKED_BYTES) {
+                sendInChunks(in);
+                return;
+            }
+            framedMessage =
+                    GrpcMessageCodec.frame(in, compressMessages ? compressor : Codec.Identity.NONE);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (!connection.writer().hasMemoryFor(outboundStream, framedMessage.length)) {
+            connection.abandonForOverload(this);
+        } else if (method.getType().serverSendsOneMessage() && !messageSent) {
             pendingResponse = framedMessage;
         } else {
             SendBatch.send(connection.writer(), outboundStream, null, framedMessage, null);
         }
+        messageSent = true;
+    }
+
+    /**
+     * Sends a large message. A failure before the first chunk is thrown. Afterwards it resets the
+     * stream, because a status cannot follow a truncated message.
+     */
+    private void sendInChunks(InputStream in) throws IOException {
+        ChunkedMessageSender sender =
+                new ChunkedMessageSender(
+                        connection.writer(), outboundStream, connection.settings().memory());
+        boolean complete = false;
+        try {
+            complete = sender.send(responseHeaders, in);
+        } catch (IOException | RuntimeException e) {
+            if (!sender.hasStarted()) throw e;
+            LOG.log(
+                    e instanceof StatusRuntimeException
+                            ? System.Logger.Level.DEBUG
+                            : System.Logger.Level.ERROR,
+                    () -> "failed to complete a response of " + method.getFullMethodName(),
+                    e);
+        }
+        responseHeaders = null;
+        responseHeadersSent = true;
+        messageSent = true;
+        if (!complete) connection.abandon(this);
     }
 
     @Override
@@ -485,8 +650,8 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 return;
             }
         }
-        deframer.discard();
-        if (method.getType().serverSendsOneMessage() && status.isOk() && pendingResponse == null) {
+        discardInput();
+        if (method.getType().serverSendsOneMessage() && status.isOk() && !messageSent) {
             // The client would wait for the missing message. grpc-java also reports INTERNAL.
             sendTrailers(
                     Status.INTERNAL.withDescription("Completed without a response"),

@@ -30,6 +30,9 @@ import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2FrameReader;
 import io.quorate.api.http.http2.frame.Http2FrameValidator;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.RequestMemory;
+import io.quorate.api.http.memory.ServerMemory;
 
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +46,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -66,6 +70,16 @@ public final class GrpcServerConnection {
      * extra control frame for each group of this many streams.
      */
     private static final int STREAMS_PER_CONTROL_FRAME = 256;
+
+    /** The status of a request for which the server has no memory. */
+    static final Status OVERLOADED =
+            Status.RESOURCE_EXHAUSTED.withDescription(ServerMemory.OVERLOAD_MESSAGE);
+
+    // The heap of a stream without its headers. A handler that takes a stream of requests has no
+    // thread while it is idle; the others may be blocked on one.
+    private static final int STREAMING_CALL_BYTES = 1 << 10;
+    private static final int UNARY_CALL_BYTES = 5 << 10;
+    private static final int PLAIN_REQUEST_BYTES = 8 << 10;
 
     private static final int HEADER_TABLE_BYTES = 4096;
     private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;
@@ -96,12 +110,14 @@ public final class GrpcServerConnection {
     private final KeepAliveEnforcer keepAliveEnforcer;
     private final FloodGuard resetGuard;
     private final FloodGuard controlFrameGuard;
-    private final ReassemblyBudget reassemblyBudget;
+    private final BufferCharge partialInputCharge;
+    private final BufferCharge headerTableCharge;
+    private final AtomicInteger essentialRequests = new AtomicInteger();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong streamCostBytes = new AtomicLong();
     private final RecentStreams recentStreams = new RecentStreams();
     private final ConcurrentHashMap<Integer, ServerStream> activeStreams =
-            new ConcurrentHashMap<>();
+            new ConcurrentHashMap<>(2);
     private final ConcurrentLinkedQueue<Runnable> deferredTasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean sinkClosed = new AtomicBoolean();
     private final KeepAliveManager keepAlive;
@@ -138,6 +154,7 @@ public final class GrpcServerConnection {
     private volatile Phase phase = Phase.SERVING;
     private volatile int lastStreamId;
     private volatile long lastReadNanos;
+    private volatile int partialInputBytes;
     private boolean settingsSeen;
 
     /**
@@ -156,6 +173,7 @@ public final class GrpcServerConnection {
                 new Http2Writer(
                         sink,
                         server.executor(),
+                        settings.memory(),
                         bytes -> server.trafficListener().recordBytesSent((int) bytes),
                         settings.streamQueueBytes(),
                         settings.outboundBufferBytes(),
@@ -176,9 +194,8 @@ public final class GrpcServerConnection {
         this.controlFrameGuard =
                 new FloodGuard(
                         "control frames", settings.maxControlFrames(), floodIntervalNanos, ticker);
-        this.reassemblyBudget =
-                new ReassemblyBudget(
-                        Math.max(settings.maxMessageBytes(), settings.inboundBufferBytes() / 4));
+        this.partialInputCharge = new BufferCharge(settings.memory());
+        this.headerTableCharge = new BufferCharge(settings.memory());
         this.lastReadNanos = ticker.nanoTime();
         this.keepAlive =
                 new KeepAliveManager(
@@ -222,10 +239,31 @@ public final class GrpcServerConnection {
         server.trafficListener().recordBytesReceived(length);
         try {
             frameReader.receive(bytes, offset, length);
+            chargeDecoderMemory();
         } catch (Http2ConnectionException e) {
             fail(e);
+            // Nothing more is read, and the connection may linger for seconds.
+            frameReader.stop();
+            headerAssembler.clear();
         }
         return phase != Phase.CLOSED;
+    }
+
+    private void chargeDecoderMemory() throws Http2ConnectionException {
+        partialInputBytes = frameReader.retainedBytes() + headerAssembler.retainedBytes();
+        // Strings take up to three times the size that HPACK counts.
+        long tableBytes = 3L * hpackDecoder.tableBytes() - BufferCharge.FREE_BYTES;
+        if (!partialInputCharge.tryResize(partialInputBytes)
+                || !headerTableCharge.tryResize(tableBytes, ServerMemory.Priority.ESSENTIAL)) {
+            settings.memory().connections().recordRejection();
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.ENHANCE_YOUR_CALM, ServerMemory.OVERLOAD_MESSAGE);
+        }
+    }
+
+    /** Returns the bytes held for an incomplete frame or header block. Any thread may call it. */
+    public int partialInputBytes() {
+        return partialInputBytes;
     }
 
     /**
@@ -425,7 +463,13 @@ public final class GrpcServerConnection {
             return;
         }
         plainHttpSeen = true;
-        PlainHttpStream serverStream = new PlainHttpStream(this, streamId, headers, request);
+        RequestMemory memory = tryAdmit(headers, PLAIN_REQUEST_BYTES);
+        if (memory == null) {
+            sendImmediateResponse(streamId, endStream, GrpcHeaders.httpError(429, OVERLOADED));
+            return;
+        }
+        PlainHttpStream serverStream =
+                new PlainHttpStream(this, streamId, headers, request, memory);
         registerStream(serverStream);
         serverStream.open(httpHandler);
         if (endStream) {
@@ -451,6 +495,13 @@ public final class GrpcServerConnection {
         return Math.max(MIN_STREAM_COST_BYTES, headers.listBytes());
     }
 
+    private @Nullable RequestMemory tryAdmit(ReceivedHeaders headers, int streamBytes) {
+        // The list size already includes 32 bytes for each field.
+        long headerBytes = RequestMemory.headerBytes(headers.listBytes(), headers.size() / 2);
+        return RequestMemory.tryAdmit(
+                settings.memory(), headers.path(), streamBytes + headerBytes, essentialRequests);
+    }
+
     private void registerStream(ServerStream serverStream) {
         streamCostBytes.addAndGet(streamCost(serverStream.requestHeaders()));
         activeStreams.put(serverStream.outboundStream().id, serverStream);
@@ -461,6 +512,8 @@ public final class GrpcServerConnection {
         ServerStream serverStream = activeStreams.remove(streamId);
         if (serverStream != null) {
             streamCostBytes.addAndGet(-streamCost(serverStream.requestHeaders()));
+            serverStream.memory().cancel();
+            serverStream.memory().release();
         }
         return serverStream;
     }
@@ -497,7 +550,16 @@ public final class GrpcServerConnection {
                     GrpcHeaders.httpError(400, Status.INTERNAL.withDescription(e.getMessage())));
             return;
         }
-        startGrpcCall(streamId, endStream, method.get(), headers, timeout);
+        boolean singleRequest =
+                method.get().getMethodDescriptor().getType().clientSendsOneMessage();
+        RequestMemory memory =
+                tryAdmit(headers, singleRequest ? UNARY_CALL_BYTES : STREAMING_CALL_BYTES);
+        if (memory == null) {
+            sendImmediateResponse(
+                    streamId, endStream, GrpcHeaders.trailers(OVERLOADED, new Metadata(), false));
+            return;
+        }
+        startGrpcCall(streamId, endStream, method.get(), headers, timeout, memory);
     }
 
     private <ReqT, RespT> void startGrpcCall(
@@ -505,7 +567,8 @@ public final class GrpcServerConnection {
             boolean endStream,
             ServerMethodDefinition<ReqT, RespT> method,
             ReceivedHeaders headers,
-            OptionalLong timeout) {
+            OptionalLong timeout,
+            RequestMemory memory) {
         Context.CancellableContext context =
                 timeout.isEmpty()
                         ? Context.ROOT.withCancellation()
@@ -514,7 +577,7 @@ public final class GrpcServerConnection {
                                         timeout.getAsLong(), TimeUnit.NANOSECONDS, server.ticker()),
                                 server.timer());
         GrpcServerCall<ReqT, RespT> serverStream =
-                new GrpcServerCall<>(this, streamId, method, headers, context);
+                new GrpcServerCall<>(this, streamId, method, headers, context, memory);
         registerStream(serverStream);
         if (timeout.isPresent()) {
             context.addListener(
@@ -582,10 +645,9 @@ public final class GrpcServerConnection {
         }
         // Cancelling a watch after it has delivered events is normal. Resetting thousands of
         // streams before any response is a Rapid Reset attack (CVE-2023-44487).
-        if (!writer.hasResponded(serverStream.outboundStream())) {
-            resetGuard.recordEvent();
-        }
+        boolean responded = writer.hasResponded(serverStream.outboundStream());
         serverStream.cancel();
+        if (!responded) resetGuard.recordEvent();
         closeIfDrained();
     }
 
@@ -745,13 +807,13 @@ public final class GrpcServerConnection {
         return attributes;
     }
 
-    MessageDeframer newDeframer(int streamId, int initialDemand) {
+    MessageDeframer newDeframer(int streamId, int initialDemand, ReassemblyBudget budget) {
         return new MessageDeframer(
                 settings.streamWindowBytes(),
                 settings.maxMessageBytes(),
                 initialDemand,
                 bufferedBytes,
-                reassemblyBudget,
+                budget,
                 increment -> {
                     // Any thread may free window space, and the client may be blocked until it
                     // receives the update.
@@ -791,6 +853,36 @@ public final class GrpcServerConnection {
     private void execute(Runnable task) {
         writer.taskStarted();
         server.executor().execute(task);
+    }
+
+    /**
+     * Resets a stream whose response cannot be completed, and cancels its handler. INTERNAL_ERROR
+     * tells the client that the outcome is unknown, and lets etcd's clients resume a watch.
+     */
+    void abandon(ServerStream serverStream) {
+        writer.abort(serverStream.outboundStream(), Http2ErrorCode.INTERNAL_ERROR);
+        onStreamClosed(serverStream.outboundStream().id);
+        serverStream.cancel();
+        writer.flushAsync();
+    }
+
+    /** Abandons a stream because the server has no memory for its output. */
+    void abandonForOverload(ServerStream serverStream) {
+        settings.memory().connections().recordRejection();
+        abandon(serverStream);
+    }
+
+    /** Ends the streams whose client holds memory without making progress. */
+    void evictStalledStreams() {
+        for (ServerStream serverStream : activeStreams.values()) {
+            boolean holdsReservation = serverStream.memory().reservedBytes() > 0;
+            if (writer.checkStalled(serverStream.outboundStream(), holdsReservation)) {
+                // On another thread, because a handler may block while it is cancelled.
+                server.executor().execute(() -> abandonForOverload(serverStream));
+            } else {
+                serverStream.checkInputStalled();
+            }
+        }
     }
 
     /** Unregisters a closed stream. Called with the writer's lock held. */
@@ -833,6 +925,8 @@ public final class GrpcServerConnection {
             phase = Phase.CLOSED;
         }
         writer.shutDown(List.of());
+        partialInputCharge.close();
+        headerTableCharge.close();
         cancelCalls();
         keepAlive.stop();
         closeSink();

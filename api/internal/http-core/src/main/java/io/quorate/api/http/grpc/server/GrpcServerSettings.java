@@ -1,6 +1,7 @@
 package io.quorate.api.http.grpc.server;
 
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.ServerMemory;
 
 import java.time.Duration;
 import java.util.Objects;
@@ -35,6 +36,7 @@ import java.util.Objects;
  * @param maxControlFrames the maximum number of frames without application data per {@code
  *     floodInterval}: SETTINGS, PING, PRIORITY, empty DATA, and frames on closed streams
  * @param floodInterval the interval to which the two flood limits apply
+ * @param memory limits the memory of all connections together
  */
 public record GrpcServerSettings(
         int maxMessageBytes,
@@ -51,7 +53,8 @@ public record GrpcServerSettings(
         boolean permitKeepAliveWithoutCalls,
         int maxResets,
         int maxControlFrames,
-        Duration floodInterval) {
+        Duration floodInterval,
+        ServerMemory memory) {
 
     /** The value of {@link #maxConcurrentStreams} that means no limit. */
     public static final long UNLIMITED_STREAMS = 0xffff_ffffL;
@@ -79,7 +82,8 @@ public record GrpcServerSettings(
                     false,
                     2_000,
                     10_000,
-                    Duration.ofSeconds(10));
+                    Duration.ofSeconds(10),
+                    ServerMemory.DEFAULT);
 
     public GrpcServerSettings {
         Objects.requireNonNull(keepAliveInterval, "keepAliveInterval");
@@ -126,7 +130,8 @@ public record GrpcServerSettings(
                 permitKeepAliveWithoutCalls,
                 maxResets,
                 maxControlFrames,
-                floodInterval);
+                floodInterval,
+                memory);
     }
 
     public GrpcServerSettings withMaxConcurrentStreams(long streams) {
@@ -145,7 +150,28 @@ public record GrpcServerSettings(
                 permitKeepAliveWithoutCalls,
                 maxResets,
                 maxControlFrames,
-                floodInterval);
+                floodInterval,
+                memory);
+    }
+
+    public GrpcServerSettings withMemory(ServerMemory serverMemory) {
+        return new GrpcServerSettings(
+                maxMessageBytes,
+                maxHeaderListBytes,
+                maxConcurrentStreams,
+                streamWindowBytes,
+                connectionWindowBytes,
+                inboundBufferBytes,
+                streamQueueBytes,
+                outboundBufferBytes,
+                keepAliveInterval,
+                keepAliveTimeout,
+                permitKeepAliveTime,
+                permitKeepAliveWithoutCalls,
+                maxResets,
+                maxControlFrames,
+                floodInterval,
+                serverMemory);
     }
 
     /** Returns a copy with the values of etcd's three {@code --grpc-keepalive-*} flags. */
@@ -166,7 +192,8 @@ public record GrpcServerSettings(
                 permitKeepAliveWithoutCalls,
                 maxResets,
                 maxControlFrames,
-                floodInterval);
+                floodInterval,
+                memory);
     }
 
     public GrpcServerSettings withBuffers(
@@ -186,6 +213,7 @@ public record GrpcServerSettings(
                 permitKeepAliveWithoutCalls,
                 maxResets,
                 maxControlFrames,
-                floodInterval);
+                floodInterval,
+                memory);
     }
 }

@@ -15,6 +15,8 @@ import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.RequestMemory;
+import io.quorate.api.http.memory.StallDetector;
 
 import org.jspecify.annotations.Nullable;
 
@@ -37,10 +39,17 @@ final class PlainHttpStream
         implements ServerStream, HttpResponseWriter, OutboundStream.Listener, Runnable {
     private static final byte[] EMPTY = {};
 
+    /** The heap that a queued chunk occupies beyond its content. */
+    private static final int CHUNK_OVERHEAD_BYTES = 32;
+
     private final GrpcServerConnection connection;
     private final ReceivedHeaders headers;
     private final HttpRequest request;
     private final OutboundStream outboundStream;
+    private final RequestMemory memory;
+
+    /** Confined to {@link #checkInputStalled}. */
+    private final StallDetector inputStall = new StallDetector();
 
     /**
      * The request listener; null until {@link HttpHandler#open} returns. The handler may respond
@@ -56,6 +65,8 @@ final class PlainHttpStream
 
     // Guarded by this.
     private final ArrayDeque<byte[]> body = new ArrayDeque<>(2);
+    private long receivedBytes;
+    private int queuedBytes;
     private int receiveWindow;
     private int unacknowledgedBytes;
     private boolean requestEnded;
@@ -63,12 +74,15 @@ final class PlainHttpStream
     private boolean callbacksRunning;
     private boolean terminated;
     private boolean cancelled;
+    private boolean memoryReleased;
 
     PlainHttpStream(
             GrpcServerConnection connection,
             int streamId,
             ReceivedHeaders headers,
-            HttpRequest request) {
+            HttpRequest request,
+            RequestMemory memory) {
+        this.memory = memory;
         this.connection = connection;
         this.headers = headers;
         this.request = request;
@@ -99,12 +113,18 @@ final class PlainHttpStream
         return headers;
     }
 
+    @Override
+    public RequestMemory memory() {
+        return memory;
+    }
+
     // ---- Request
 
     @Override
     public void onData(
             byte[] bytes, int offset, int length, int flowControlledBytes, boolean endStream)
             throws Http2ConnectionException {
+        boolean fits = true;
         synchronized (this) {
             receiveWindow -= flowControlledBytes;
             if (receiveWindow < 0) {
@@ -117,9 +137,14 @@ final class PlainHttpStream
             if (!terminated && length > 0) {
                 body.add(Arrays.copyOfRange(bytes, offset, offset + length));
                 connection.addBufferedBytes(length);
+                receivedBytes += length;
+                queuedBytes += length + CHUNK_OVERHEAD_BYTES;
+                fits = memory.setInputBytes(queuedBytes);
             }
         }
-        if (endStream) {
+        if (!fits) {
+            fail(GrpcServerConnection.OVERLOADED);
+        } else if (endStream) {
             onRequestEnd();
         } else {
             scheduleCallbacks();
@@ -133,6 +158,30 @@ final class PlainHttpStream
             requestEnded = true;
         }
         scheduleCallbacks();
+    }
+
+    @Override
+    public void checkInputStalled() {
+        boolean stalled;
+        synchronized (this) {
+            long heldBytes = requestEnded || callbacksRunning ? 0 : memory.reservedBytes();
+            boolean contended = connection.settings().memory().isContended();
+            stalled = inputStall.check(heldBytes, receivedBytes, contended);
+        }
+        if (stalled) connection.server().executor().execute(() -> connection.abandon(this));
+    }
+
+    @Override
+    public boolean reserveRequestBytes(long bytes) {
+        return memory.reserve(bytes);
+    }
+
+    /** Drops the handler's reference once the stream has ended and no callback is running. */
+    private void releaseMemoryIfDone() {
+        if (terminated && !callbacksRunning && !memoryReleased) {
+            memoryReleased = true;
+            memory.release();
+        }
     }
 
     private void scheduleCallbacks() {
@@ -160,6 +209,13 @@ final class PlainHttpStream
                     onConsumed(chunk.length);
                 }
             }
+        } catch (RuntimeException | Error e) {
+            connection.abandon(this);
+            synchronized (this) {
+                callbacksRunning = false;
+                releaseMemoryIfDone();
+            }
+            throw e;
         } finally {
             connection.writer().taskFinished();
         }
@@ -172,6 +228,7 @@ final class PlainHttpStream
     private synchronized byte @Nullable [] nextChunk() {
         callbacksRunning = hasPendingEvents();
         if (!callbacksRunning) {
+            releaseMemoryIfDone();
             return null;
         }
         if (body.isEmpty()) {
@@ -185,6 +242,8 @@ final class PlainHttpStream
         int increment = 0;
         connection.addBufferedBytes(-length);
         synchronized (this) {
+            queuedBytes -= length + CHUNK_OVERHEAD_BYTES;
+            memory.setInputBytes(queuedBytes);
             unacknowledgedBytes += length;
             if (!requestEnded
                     && unacknowledgedBytes >= connection.settings().streamWindowBytes() / 4) {
@@ -234,6 +293,7 @@ final class PlainHttpStream
             connection.addBufferedBytes(-chunk.length);
         }
         body.clear();
+        releaseMemoryIfDone();
     }
 
     // ---- Response
@@ -259,8 +319,10 @@ final class PlainHttpStream
                 encodeHead(head).add("content-length", Integer.toString(body.length)).build();
         if (body.length == 0 || request.method().equals("HEAD")) {
             connection.writer().offer(outboundStream, null, null, block);
-        } else {
+        } else if (connection.writer().hasMemoryFor(outboundStream, body.length)) {
             connection.writer().offerCompleteResponse(outboundStream, block, body);
+        } else {
+            connection.abandonForOverload(this);
         }
         connection.writer().flushCoalesced();
     }
@@ -288,7 +350,17 @@ final class PlainHttpStream
     public void write(byte[] bytes) {
         byte[] headers = pendingHead;
         pendingHead = null;
-        SendBatch.send(connection.writer(), outboundStream, headers, bytes, null);
+        Http2Writer writer = connection.writer();
+        if (connection
+                .settings()
+                .memory()
+                .await(
+                        () -> writer.hasMemoryFor(outboundStream, bytes.length),
+                        () -> writer.hasEnded(outboundStream))) {
+            SendBatch.send(writer, outboundStream, headers, bytes, null);
+        } else {
+            connection.abandon(this);
+        }
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.quorate.api.http.hpack.ReceivedHeaders;
 import io.quorate.api.http.http2.OutboundStream;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
+import io.quorate.api.http.memory.RequestMemory;
 
 /**
  * A request stream, gRPC or plain HTTP, from the perspective of its connection. The reader thread
@@ -13,6 +14,14 @@ interface ServerStream {
     OutboundStream outboundStream();
 
     ReceivedHeaders requestHeaders();
+
+    RequestMemory memory();
+
+    /**
+     * Fails the request if the client has stopped sending it, or if it has waited too long for
+     * memory. Called once per {@code StallDetector.CHECK_INTERVAL}, on any thread.
+     */
+    void checkInputStalled();
 
     /**
      * Handles the payload of a DATA frame.

@@ -72,9 +72,19 @@ public final class HeaderBlockAssembler {
         if ((flags & Http2Frames.FLAG_END_HEADERS) == 0) return;
         int blockStreamId = streamId;
         byte[] completeBlock = block;
+        clear();
+        listener.onHeaderBlock(blockStreamId, endStream, completeBlock, 0, length);
+    }
+
+    /** Returns the size of the buffer for an incomplete header block. */
+    public int retainedBytes() {
+        return block.length;
+    }
+
+    /** Discards an incomplete header block. */
+    public void clear() {
         streamId = 0;
         block = new byte[0];
-        listener.onHeaderBlock(blockStreamId, endStream, completeBlock, 0, length);
     }
 
     private void add(byte[] source, int offset, int count) throws Http2ConnectionException {

@@ -1,5 +1,7 @@
 package io.quorate.api.http.http2.frame;
 
+import java.util.Arrays;
+
 /**
  * Splits a byte stream into HTTP/2 frames. Input may be split at any byte. Complete frames are
  * passed to the handler without copying; only a frame that spans two reads is buffered, so the
@@ -59,6 +61,18 @@ public final class Http2FrameReader {
         }
     }
 
+    /** Returns the size of the buffer for an incomplete frame, or 0 if there is none. */
+    public int retainedBytes() {
+        return partialBytes == 0 ? 0 : partialFrame.length;
+    }
+
+    /** Discards an incomplete frame, and ignores further input. */
+    public void stop() {
+        stopped = true;
+        partialFrame = new byte[Http2Frames.HEADER_BYTES];
+        partialBytes = 0;
+    }
+
     /** Returns whether the handler has stopped the reader. */
     boolean isStopped() {
         return stopped;
@@ -89,20 +103,21 @@ public final class Http2FrameReader {
         int count = Math.min(frameBytes - partialBytes, end - cursor);
         bufferPartial(bytes, cursor, count);
         if (partialBytes == frameBytes) {
+            byte[] frame = partialFrame;
+            partialFrame = new byte[Http2Frames.HEADER_BYTES];
             partialBytes = 0;
-            deliver(partialFrame, 0, frameBytes);
+            deliver(frame, 0, frameBytes);
         }
         return cursor + count;
     }
 
-    private void bufferPartial(byte[] bytes, int position, int length) {
+    private void bufferPartial(byte[] bytes, int position, int length)
+            throws Http2ConnectionException {
         if (partialFrame.length < partialBytes + length) {
-            // Grows once, from the header size to the maximum frame size, to avoid repeated
-            // copying.
-            byte[] newBuffer =
-                    new byte[Http2Frames.HEADER_BYTES + Http2Frames.DEFAULT_MAX_FRAME_BYTES];
-            System.arraycopy(partialFrame, 0, newBuffer, 0, partialBytes);
-            partialFrame = newBuffer;
+            // Grows once, from the header size to the frame size, to avoid repeated copying.
+            int frameBytes =
+                    partialBytes == 0 ? frameBytes(bytes, position) : frameBytes(partialFrame, 0);
+            partialFrame = Arrays.copyOf(partialFrame, frameBytes);
         }
         System.arraycopy(bytes, position, partialFrame, partialBytes, length);
         partialBytes += length;

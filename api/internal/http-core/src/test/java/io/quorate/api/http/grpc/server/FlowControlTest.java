@@ -93,7 +93,7 @@ final class FlowControlTest {
         assertEquals(0, takeWindowIncrementSum(1));
         service.call.request(1);
         client.runTasks();
-        assertEquals(2 * FRAME_BYTES, takeWindowIncrementSum(1));
+        assertEquals(message.length, takeWindowIncrementSum(1));
     }
 
     @Test

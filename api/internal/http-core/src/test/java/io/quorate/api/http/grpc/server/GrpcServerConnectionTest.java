@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.hpack.HeaderBlockBuilder;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.ServerMemory;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -406,10 +408,11 @@ final class GrpcServerConnectionTest {
 
     @Test
     void largeMessagesAreReassembledInFifoOrder() {
-        // The reassembly budget fits one large message at a time, so the second stream gets no
+        // The requests pool fits one large message at a time, so the second stream gets no
         // WINDOW_UPDATE until the first releases its reservation.
         GrpcServerSettings smallBufferSettings =
-                SETTINGS.withBuffers(65_535, 4L << 20, 65_535, 1L << 20);
+                SETTINGS.withBuffers(65_535, 4L << 20, 65_535, 1L << 20)
+                        .withMemory(new ServerMemory(MemoryBudget.ofHeap(80 << 20)));
         RawHttp2Client client = connect(smallBufferSettings);
         for (int stream : new int[] {1, 3}) {
             client.headers(stream, TestService.STREAM).send();

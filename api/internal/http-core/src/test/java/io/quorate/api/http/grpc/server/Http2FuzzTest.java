@@ -12,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
@@ -32,6 +33,7 @@ import io.quorate.api.http.hpack.ReceivedHeaders;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.fuzz.FuzzTarget;
 
 import java.io.ByteArrayOutputStream;
@@ -82,8 +84,12 @@ class Http2FuzzTest {
      */
     @FuzzTarget
     void server(byte[] input) {
+        MemoryBudget budget = MemoryBudget.ofHeap(4 << 20);
         RawHttp2Client client =
-                RawHttp2Client.connect(SETTINGS, HTTP_HANDLER, new TestService().definition());
+                RawHttp2Client.connect(
+                        SETTINGS.withMemory(new ServerMemory(budget)),
+                        HTTP_HANDLER,
+                        new TestService().definition());
         try {
             int chunkBytes = readSize(input);
             for (int position = 0; position < input.length; position += chunkBytes) {
@@ -107,6 +113,7 @@ class Http2FuzzTest {
             assertEquals(0, client.connection.bufferedBytes());
             assertEquals(0, client.connection.writer().pendingBytes());
             assertEquals(0, client.server.connectionCount());
+            budget.pools().forEach(pool -> assertEquals(0, pool.usedBytes(), pool.name()));
         } finally {
             client.scheduler.shutdownNow();
         }
@@ -318,7 +325,7 @@ class Http2FuzzTest {
                         MAX_MESSAGE_BYTES,
                         Integer.MAX_VALUE,
                         bufferedBytes,
-                        new ReassemblyBudget(1000),
+                        ReassemblyBudget.UNLIMITED,
                         window::addAndGet);
         List<String> results = new ArrayList<>();
         Optional<Status> failure = Optional.empty();

@@ -1,118 +1,79 @@
 package io.quorate.api.http.server.accept;
 
-import static java.lang.System.Logger.Level.TRACE;
-
+import io.helidon.common.buffers.DataReader;
+import io.helidon.common.concurrency.limits.FixedLimit;
 import io.helidon.common.concurrency.limits.Limit;
 import io.helidon.common.socket.HelidonSocket;
-import io.helidon.common.socket.TlsNioSocket;
-import io.helidon.common.task.InterruptableTask;
-import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
+import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.http.server.helidon.ClientSocket;
+import io.quorate.api.http.server.helidon.SocketReaders;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Optional;
-
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
+import java.util.function.Function;
 
 /**
- * A connection accepted by a {@link ProtocolSelector}. The connection's own thread sets up TLS,
- * detects the protocol, and then serves it.
+ * A connection of a {@link ConnectionAcceptor}. Its own thread detects the protocol and then serves
+ * it. Any thread may call the other methods.
  */
-final class AcceptedConnection implements ServerConnection, InterruptableTask<Void> {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+final class AcceptedConnection {
+    private static final Limit UNLIMITED = FixedLimit.create();
 
-    private final ProtocolSelector selector;
-    private final ConnectionContext plainContext;
+    private final ClientSocket socket;
     private final long openedNanos = System.nanoTime();
     private volatile @Nullable ServerConnection delegate;
 
-    AcceptedConnection(ProtocolSelector selector, ConnectionContext plainContext) {
-        this.selector = selector;
-        this.plainContext = plainContext;
+    AcceptedConnection(ClientSocket socket) {
+        this.socket = socket;
     }
 
-    @Override
-    public void handle(Limit limit) throws InterruptedException {
-        if (selector.tls().isEmpty()) {
-            serve(plainContext, limit);
-            return;
-        }
-        HelidonSocket tlsSocket = wrapWithTls(selector.tls().get());
-        try {
-            serve(new TlsConnectionContext(plainContext, tlsSocket), limit);
-        } finally {
-            close(tlsSocket);
-        }
-    }
-
-    private void serve(ConnectionContext context, Limit limit) throws InterruptedException {
-        ServerConnection connection =
-                selector.detectProtocol(context.dataReader()).connection(context);
+    /** Serves the connection until it ends. */
+    void serve(ProtocolSelector protocols, Function<HelidonSocket, ConnectionContext> contexts)
+            throws InterruptedException {
+        ServerConnection connection = detectProtocol(protocols).connection(contexts.apply(socket));
         delegate = connection;
-        connection.handle(limit);
+        connection.handle(UNLIMITED);
     }
 
-    private HelidonSocket wrapWithTls(SSLContext sslContext) {
-        HelidonSocket socket = plainContext.serverSocket();
-        SSLEngine engine;
-        try {
-            engine =
-                    plainContext.remotePeer().address() instanceof InetSocketAddress clientAddress
-                            ? sslContext.createSSLEngine(
-                                    clientAddress.getAddress().getHostAddress(),
-                                    clientAddress.getPort())
-                            : sslContext.createSSLEngine(selector.address(), -1);
-        } catch (UncheckedIOException e) {
-            // The cause has already been logged.
-            throw new CloseConnectionException("no usable server certificate", e);
-        }
-        HelidonSocket tlsSocket =
-                TlsNioSocket.server(
-                        new SocketChannelAdapter(socket),
-                        engine,
-                        socket.childSocketId(),
-                        socket.socketId());
-        engine.setHandshakeApplicationProtocolSelector((ignored, offeredProtocols) ->
-                offeredProtocols.stream()
-                        .filter(selector.alpnProtocols()::contains)
-                        .findFirst()
-                        .orElse(null));
-        return tlsSocket;
+    private ServerConnectionSelector detectProtocol(ProtocolSelector protocols) {
+        // A temporary reader, because a reader retains the last bytes that it has read.
+        DataReader reader = SocketReaders.of(socket);
+        ServerConnectionSelector selector = protocols.detectProtocol(reader);
+        socket.unread(reader.readBytes(reader.available()));
+        return selector;
     }
 
-    private static void close(HelidonSocket socket) {
-        try {
-            socket.close();
-        } catch (UncheckedIOException e) {
-            LOG.log(TRACE, "connection already closed by the client", e);
-        }
+    ClientSocket socket() {
+        return socket;
     }
 
-    @Override
-    public Duration idleTime() {
-        return Optional.ofNullable(delegate)
-                .map(ServerConnection::idleTime)
-                .orElseGet(() -> Duration.ofNanos(System.nanoTime() - openedNanos));
+    Duration age() {
+        return Duration.ofNanos(System.nanoTime() - openedNanos);
     }
 
-    @Override
-    public void close(boolean interrupt) {
+    /** Returns how long the connection has had no request in progress. */
+    Duration idleTime() {
         ServerConnection connection = delegate;
-        if (connection != null) {
-            connection.close(interrupt);
+        return connection == null ? age() : connection.idleTime();
+    }
+
+    /** Closes the connection once its requests are complete. May block on the socket. */
+    void closeGracefully() {
+        ServerConnection connection = delegate;
+        if (connection == null) {
+            socket.close();
         } else {
-            close(plainContext.serverSocket());
+            connection.close(false);
         }
     }
 
-    @Override
-    public boolean canInterrupt() {
-        return delegate instanceof InterruptableTask<?> task && task.canInterrupt();
+    /** Closes the connection and cancels its requests. */
+    void closeNow() {
+        socket.abort();
+        ServerConnection connection = delegate;
+        if (connection != null) connection.close(true);
     }
 }

@@ -3,11 +3,12 @@ package io.quorate.api.http.server.accept;
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.webserver.CloseConnectionException;
-import io.helidon.webserver.ConnectionContext;
-import io.helidon.webserver.WebServerConfig;
-import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.helidon.webserver.spi.ServerConnectionSelector.Support;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.server.helidon.ClientSocket;
 
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -16,24 +17,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 
 /**
- * The only connection selector that is registered with Helidon on a listener. It terminates TLS, if
- * configured, and detects the protocol from the first bytes. Thread-safe.
- *
- * <p>Helidon 4.5.0 can do both, but each of the following would stall a connection:
- *
- * <ul>
- *   <li>With a single protocol, it does not read first. A write that starts the TLS handshake is
- *       discarded, so an HTTP/2 client misses the server's SETTINGS and WINDOW_UPDATE.
- *   <li>It does a reverse DNS lookup of the client before each TLS handshake.
- *   <li>It inspects only one more byte after each read, and so can wait for the rest of an HTTP/2
- *       preface that has already arrived.
- * </ul>
- *
- * Helidon also lacks TLS on Unix domain sockets ({@code unixs://}).
+ * Sets up TLS on the connections of a listener, and detects their protocol from the first bytes.
+ * Thread-safe.
  */
-public final class ProtocolSelector implements ServerConnectionSelector {
+public final class ProtocolSelector {
     private final Optional<SSLContext> tls;
     private final String address;
     private final List<ServerConnectionSelector> selectors;
@@ -56,22 +46,29 @@ public final class ProtocolSelector implements ServerConnectionSelector {
         }
     }
 
-    /** Replaces the selectors that were added to the listener with one that chooses among them. */
-    public static void install(
-            WebServerConfig.Builder listener, Optional<SSLContext> tls, String address) {
-        var selector = new ProtocolSelector(tls, address, listener.connectionSelectors());
-        listener.clearConnectionSelectors()
-                .addConnectionSelector(selector)
-                .protocolsDiscoverServices(false);
+    boolean isSecure() {
+        return tls.isPresent();
     }
 
-    /** Returns the protocols that ALPN may negotiate. */
-    Set<String> alpnProtocols() {
-        return alpnProtocols;
-    }
-
-    Optional<SSLContext> tls() {
-        return tls;
+    /**
+     * Enables TLS on a new connection, if the listener uses it. Must be called on the connection's
+     * thread, which the handshake timeout interrupts.
+     *
+     * @param essential whether the handshake may use the server's reserve
+     * @throws java.io.UncheckedIOException if the certificate is unusable; the cause has been
+     *     logged
+     */
+    void startTls(ClientSocket socket, ServerMemory memory, boolean essential) {
+        if (tls.isEmpty()) return;
+        SSLEngine engine =
+                socket.remotePeer().address() instanceof InetSocketAddress client
+                        ? tls.get()
+                                .createSSLEngine(
+                                        client.getAddress().getHostAddress(), client.getPort())
+                        : tls.get().createSSLEngine(address, -1);
+        engine.setHandshakeApplicationProtocolSelector((ignored, offeredProtocols) ->
+                offeredProtocols.stream().filter(alpnProtocols::contains).findFirst().orElse(null));
+        socket.startTls(engine, memory, essential);
     }
 
     String address() {
@@ -108,27 +105,5 @@ public final class ProtocolSelector implements ServerConnectionSelector {
         } catch (DataReader.InsufficientDataAvailableException e) {
             throw new CloseConnectionException("the client disconnected", e);
         }
-    }
-
-    @Override
-    public ServerConnection connection(ConnectionContext plainContext) {
-        return new AcceptedConnection(this, plainContext);
-    }
-
-    // As the only selector of its listener, this one accepts every connection.
-
-    @Override
-    public int bytesToIdentifyConnection() {
-        return 0;
-    }
-
-    @Override
-    public Support supports(BufferData data) {
-        return Support.SUPPORTED;
-    }
-
-    @Override
-    public Set<String> supportedApplicationProtocols() {
-        return Set.of();
     }
 }

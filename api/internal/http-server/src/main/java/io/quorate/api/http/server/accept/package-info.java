@@ -1,5 +1,5 @@
 /**
- * Setup of accepted connections: TLS termination, protocol detection from the first bytes, and
- * holding connections until the server is ready. Runs on the thread of each connection.
+ * Admission and setup of connections: the accept loop, TLS termination, protocol detection from the
+ * first bytes, and holding connections until the server is ready.
  */
 package io.quorate.api.http.server.accept;

@@ -23,10 +23,19 @@ public abstract class SingleRequestContext extends ForwardingConnectionContext {
                                     .build())
                     .build();
 
+    /** The routes read at most this much of a body into memory. */
+    private static final int MAX_BUFFERED_BODY_BYTES = 1 << 20;
+
     private boolean requestSeen;
 
     public SingleRequestContext(ConnectionContext delegate) {
         super(delegate);
+    }
+
+    /** Returns the memory to reserve for a route that has read a part of a body, and parses it. */
+    protected static long bodyReservationBytes(long bytesRead) {
+        // Grows geometrically, because a reservation that grows may have to wait again.
+        return 4 * Long.highestOneBit(Math.min(bytesRead, MAX_BUFFERED_BODY_BYTES));
     }
 
     private static final class SecondRequestGuard implements Http1ConnectionListener {

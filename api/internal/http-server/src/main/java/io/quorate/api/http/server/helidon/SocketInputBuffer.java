@@ -2,6 +2,7 @@ package io.quorate.api.http.server.helidon;
 
 import io.helidon.common.buffers.DataReader;
 import io.helidon.common.socket.HelidonSocket;
+import io.quorate.api.http.memory.BufferCharge;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +19,21 @@ public final class SocketInputBuffer {
     /** Holds the bytes that were read during protocol detection. */
     private final DataReader prefetchReader;
 
+    private final @Nullable BufferCharge charge;
+
     private byte[] bytes = {};
     private int position;
     private int limit;
+    private volatile boolean filling;
 
-    public SocketInputBuffer(HelidonSocket socket, DataReader prefetchReader) {
+    /**
+     * Creates a buffer.
+     *
+     * @param charge is resized with the buffer; null if the reader never blocks on buffered input
+     */
+    public SocketInputBuffer(
+            HelidonSocket socket, DataReader prefetchReader, @Nullable BufferCharge charge) {
+        this.charge = charge;
         this.socket = socket;
         this.prefetchReader = prefetchReader;
     }
@@ -54,25 +65,36 @@ public final class SocketInputBuffer {
     /**
      * Blocks until more bytes arrive, and appends them.
      *
-     * @return false at end of stream, because the client disconnected or the connection was closed
+     * @return false at end of stream, because the client disconnected or the connection was closed,
+     *     or if the server has no memory for the bytes
      */
     public boolean fill() {
+        // Drops the consumed bytes first, so that an idle connection does not retain them.
+        if (position > 0) setBytes(Arrays.copyOfRange(bytes, position, limit));
+        filling = true;
         byte[] chunk = readChunk();
+        filling = false;
         if (chunk == null) {
             return false;
         }
-        if (position == limit) {
-            bytes = chunk;
-            position = 0;
-            limit = chunk.length;
-            return true;
+        if (limit == 0) {
+            return setBytes(chunk);
         }
-        byte[] combinedBytes = Arrays.copyOfRange(bytes, position, limit + chunk.length);
-        System.arraycopy(chunk, 0, combinedBytes, limit - position, chunk.length);
-        limit = combinedBytes.length;
+        byte[] combinedBytes = Arrays.copyOf(bytes, limit + chunk.length);
+        System.arraycopy(chunk, 0, combinedBytes, limit, chunk.length);
+        return setBytes(combinedBytes);
+    }
+
+    /** Returns whether {@link #fill} is waiting for the client. Any thread may call it. */
+    public boolean isFilling() {
+        return filling;
+    }
+
+    private boolean setBytes(byte[] newBytes) {
+        bytes = newBytes;
         position = 0;
-        bytes = combinedBytes;
-        return true;
+        limit = newBytes.length;
+        return charge == null || charge.tryResize(limit);
     }
 
     private byte @Nullable [] readChunk() {

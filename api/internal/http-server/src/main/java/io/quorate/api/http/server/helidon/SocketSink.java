@@ -23,6 +23,11 @@ public final class SocketSink implements ByteSink {
         this.socket = socket;
     }
 
+    /** Returns whether neither this sink nor its socket has been closed. */
+    public synchronized boolean isOpen() {
+        return !closed && socket.isConnected();
+    }
+
     public synchronized void setReaderThread(Thread thread) {
         readerThread = thread;
     }
@@ -42,7 +47,11 @@ public final class SocketSink implements ByteSink {
             writing = true;
         }
         try {
-            socket.write(BufferData.create(bytes, offset, length));
+            if (socket instanceof ClientSocket clientSocket) {
+                clientSocket.write(bytes, offset, length);
+            } else {
+                socket.write(BufferData.create(bytes, offset, length));
+            }
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
@@ -53,8 +62,9 @@ public final class SocketSink implements ByteSink {
     }
 
     /**
-     * Closes the socket. Closing a TLS socket would wait for a blocked write, so while a write is
-     * in progress the reader thread is interrupted instead, which closes the underlying channel.
+     * Closes the socket. Closing Helidon's TLS socket would wait for a blocked write, so while a
+     * write to one is in progress the reader thread is interrupted instead, which closes the
+     * underlying channel.
      */
     @Override
     public void close() {
@@ -63,7 +73,7 @@ public final class SocketSink implements ByteSink {
                 return;
             }
             closed = true;
-            if (writing) {
+            if (writing && !(socket instanceof ClientSocket)) {
                 if (readerThread != null) {
                     readerThread.interrupt();
                 }

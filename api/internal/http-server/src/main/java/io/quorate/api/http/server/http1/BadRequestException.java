@@ -1,8 +1,8 @@
 package io.quorate.api.http.server.http1;
 
 /**
- * Thrown for a malformed request. The server responds with {@link #status} and closes the
- * connection.
+ * Thrown for a request that is malformed or cannot be admitted. The server responds with {@link
+ * #status} and closes the connection.
  */
 final class BadRequestException extends Exception {
     private static final long serialVersionUID = 1;

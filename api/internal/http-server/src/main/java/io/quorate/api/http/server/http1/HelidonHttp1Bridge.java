@@ -1,8 +1,15 @@
 package io.quorate.api.http.server.http1;
 
+import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataReader;
+import io.helidon.common.buffers.DataWriter;
+import io.helidon.common.socket.HelidonSocket;
+import io.helidon.common.socket.SocketWriter;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
+import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.RequestMemory;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.SingleRequestContext;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 
@@ -29,27 +36,37 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
     private final SocketInputBuffer input;
     private final RequestHead head;
     private final RequestBodyReader bodyReader;
+    private final RequestMemory memory;
+    private final DataWriter writer;
 
     /** The request head; null once Helidon has read it. */
     private byte @Nullable [] headBytes;
 
+    private long bodyBytesRead;
     private boolean bodyEnded;
     private boolean connectionReusable;
 
     /**
-     * Consumes the request head from the input.
+     * Creates a bridge.
      *
-     * @param headEnd the offset in the input at which the body begins
+     * @param input positioned at the start of the body
+     * @param originalHead the bytes of {@code head}
+     * @param outputCharge is charged for a write while it is in progress
      */
     HelidonHttp1Bridge(
-            ConnectionContext connection, SocketInputBuffer input, RequestHead head, int headEnd) {
+            ConnectionContext connection,
+            SocketInputBuffer input,
+            RequestHead head,
+            byte[] originalHead,
+            RequestMemory memory,
+            BufferCharge outputCharge) {
         super(connection);
         this.input = input;
         this.head = head;
-        byte[] originalHead = Arrays.copyOfRange(input.bytes(), input.position(), headEnd);
+        this.memory = memory;
+        this.writer = new ChargedWriter(connection.serverSocket(), outputCharge);
         this.headBytes =
                 head.http10() || hasExpectHeader(head) ? rewriteHead(originalHead) : originalHead;
-        input.consume(headEnd - input.position());
         this.bodyReader = new RequestBodyReader(input, head.bodyBytes());
     }
 
@@ -87,6 +104,11 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
     @Override
     public DataReader dataReader() {
         return reader;
+    }
+
+    @Override
+    public DataWriter dataWriter() {
+        return writer;
     }
 
     /** Returns whether the request was served completely, so that the connection can be reused. */
@@ -131,6 +153,10 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
 
     private byte @Nullable [] nextBodyChunk() throws EOFException, BadRequestException {
         int count = bodyReader.awaitBytes();
+        bodyBytesRead += count;
+        if (!memory.reserve(bodyReservationBytes(bodyBytesRead))) {
+            throw new CloseConnectionException(ServerMemory.OVERLOAD_MESSAGE);
+        }
         byte[] data = Arrays.copyOfRange(input.bytes(), input.position(), input.position() + count);
         bodyReader.consume(count);
         boolean chunked = head.bodyBytes() == RequestHead.CHUNKED;
@@ -144,5 +170,38 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
         chunk[chunk.length - 2] = '\r';
         chunk[chunk.length - 1] = '\n';
         return chunk;
+    }
+
+    /** Charges what a route has built in memory for as long as the client takes to accept it. */
+    private static final class ChargedWriter extends SocketWriter {
+        private final BufferCharge charge;
+
+        ChargedWriter(HelidonSocket socket, BufferCharge charge) {
+            super(socket);
+            this.charge = charge;
+        }
+
+        @Override
+        public void write(BufferData... buffers) {
+            writeNow(buffers);
+        }
+
+        @Override
+        public void write(BufferData buffer) {
+            writeNow(buffer);
+        }
+
+        @Override
+        public void writeNow(BufferData buffer) {
+            // The route holds the body as well. Health checks and metrics are among the routes.
+            if (!charge.tryResize(2L * buffer.available(), ServerMemory.Priority.ESSENTIAL)) {
+                throw new CloseConnectionException(ServerMemory.OVERLOAD_MESSAGE);
+            }
+            try {
+                super.writeNow(buffer);
+            } finally {
+                charge.forceResize(0);
+            }
+        }
     }
 }

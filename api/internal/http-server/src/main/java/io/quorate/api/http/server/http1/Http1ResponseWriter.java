@@ -5,6 +5,9 @@ import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.http2.SendBatch;
+import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.RequestMemory;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.SocketSink;
 
 import org.jspecify.annotations.Nullable;
@@ -12,10 +15,17 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Writes the response to one HTTP/1 request. The calling thread writes to the socket, so a slow
  * client blocks it. Chunks written within one {@link SendBatch} are flushed together.
+ *
+ * <p>The buffer is charged to the server's memory, and dropped after each flush. If the connection
+ * fails or there is no memory, the response is abandoned and its request is cancelled.
  */
 final class Http1ResponseWriter implements HttpResponseWriter {
     private static final int MAX_BUFFERED_BYTES = 64 << 10;
@@ -41,10 +51,16 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private final SocketSink sink;
     private final RequestHead requestHead;
     private final boolean closeConnection;
-    private final Runnable flushAction = this::flush;
+    private final ServerMemory serverMemory;
+    private final RequestMemory requestMemory;
+    private final BufferCharge charge;
+    private final Runnable flushAction = () -> update(this::flush);
+
+    /** Completes, outside the monitor, with whether the entire response was written. */
+    private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
     /** Output that has not been flushed. This and the following fields are guarded by this. */
-    private byte[] buffer = {};
+    private byte[] buffer = EMPTY;
 
     private int bufferedBytes;
 
@@ -57,18 +73,49 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private boolean closeDelimited;
 
     private boolean started;
-    private boolean fullyWritten;
-    private boolean ended;
+
+    // Also read without the monitor, which a blocked write holds.
+    private volatile boolean fullyWritten;
+    private volatile boolean ended;
 
     /**
      * Creates a writer.
      *
      * @param closeConnection whether to close the connection after this response
      */
-    Http1ResponseWriter(SocketSink sink, RequestHead requestHead, boolean closeConnection) {
+    Http1ResponseWriter(
+            SocketSink sink,
+            RequestHead requestHead,
+            boolean closeConnection,
+            ServerMemory serverMemory,
+            RequestMemory requestMemory) {
+        this.serverMemory = serverMemory;
+        this.requestMemory = requestMemory;
+        this.charge = new BufferCharge(serverMemory);
         this.sink = sink;
         this.requestHead = requestHead;
         this.closeConnection = closeConnection;
+    }
+
+    /** Returns a future that completes with whether the entire response was written. */
+    CompletableFuture<Boolean> outcome() {
+        return outcome;
+    }
+
+    /** Runs an action under the monitor, and then reports the outcome if there is one. */
+    private void update(Runnable action) {
+        synchronized (this) {
+            action.run();
+        }
+        if (ended) {
+            charge.close();
+            outcome.complete(fullyWritten);
+        }
+    }
+
+    @Override
+    public boolean reserveRequestBytes(long bytes) {
+        return requestMemory.reserve(bytes);
     }
 
     @Override
@@ -85,11 +132,20 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     @Override
-    public synchronized void send(ResponseHead head, byte[] body) {
+    public void send(ResponseHead head, byte[] body) {
+        update(() -> sendComplete(head, body));
+    }
+
+    private void sendComplete(ResponseHead head, byte[] body) {
         if (started || ended) {
             return;
         }
         started = true;
+        if (!tryCharge(body)) {
+            serverMemory.connections().recordRejection();
+            fail();
+            return;
+        }
         // Sizes the buffer once for the entire response.
         ensureCapacity(
                 head.fields().encodeHttp1().length
@@ -122,17 +178,20 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     /** Sends {@code 100 Continue}, unless the response has already started. */
-    synchronized void sendContinue() {
-        if (!started && !ended) {
+    void sendContinue() {
+        update(() -> {
+            if (started || ended) return;
             append(CONTINUE_RESPONSE);
             flush();
-        }
+        });
     }
 
     @Override
-    public synchronized void flushHead() {
-        appendPendingHead();
-        flush();
+    public void flushHead() {
+        update(() -> {
+            appendPendingHead();
+            flush();
+        });
     }
 
     /** Buffers the head of a streaming response, if it is still pending. */
@@ -146,8 +205,18 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     @Override
-    public synchronized void write(byte[] bytes) {
+    public void write(byte[] bytes) {
+        update(() -> writeChunk(bytes));
+        // Outside the monitor, because it may flush the response of another connection.
+        if (!ended) SendBatch.flush(flushAction);
+    }
+
+    private void writeChunk(byte[] bytes) {
         if (ended) {
+            return;
+        }
+        if (!serverMemory.await(() -> tryCharge(bytes), () -> !sink.isOpen())) {
+            fail();
             return;
         }
         appendPendingHead();
@@ -161,13 +230,20 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         }
         if (bufferedBytes > MAX_BUFFERED_BYTES) {
             flush();
-        } else {
-            SendBatch.flush(flushAction);
         }
     }
 
+    /** Charges the buffer after it has grown by the bytes, which the caller also holds. */
+    private boolean tryCharge(byte[] bytes) {
+        return charge.tryResize(2L * (bufferedBytes + bytes.length));
+    }
+
     @Override
-    public synchronized void end() {
+    public void end() {
+        update(this::writeEnd);
+    }
+
+    private void writeEnd() {
         if (ended) {
             return;
         }
@@ -186,12 +262,26 @@ final class Http1ResponseWriter implements HttpResponseWriter {
 
     private void finish() {
         flush();
+        if (ended) return;
         fullyWritten = true;
         ended = true;
-        notifyAll();
         if (closeConnection || closeDelimited) {
             sink.close();
         }
+    }
+
+    /** Closes the connection, so that the client cannot mistake the response for a complete one. */
+    @Override
+    public void resetStream() {
+        if (ended) return;
+        // Before taking the monitor, because this ends a blocked write.
+        sink.close();
+        update(() -> ended = true);
+    }
+
+    private void fail() {
+        ended = true;
+        sink.close();
     }
 
     /** Always returns true. A slow client blocks the writing thread instead. */
@@ -211,20 +301,28 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         return canSendError;
     }
 
+    /** Ends the response without waiting for a write, because the connection has been closed. */
+    void cancel() {
+        ended = true;
+        charge.close();
+        outcome.complete(fullyWritten);
+    }
+
     /** Returns whether the response has completed or was aborted. */
-    synchronized boolean isEnded() {
+    boolean isEnded() {
         return ended;
     }
 
-    /** Returns whether the entire response has been written. */
-    synchronized boolean isFullyWritten() {
-        return fullyWritten;
-    }
-
-    synchronized void awaitEnd() throws InterruptedException {
-        while (!ended) {
-            wait();
+    /** Blocks until the response has ended. Returns false if the connection is closed first. */
+    boolean awaitEnd() throws InterruptedException {
+        while (!ended && sink.isOpen()) {
+            try {
+                outcome.get(1, TimeUnit.SECONDS);
+            } catch (ExecutionException | TimeoutException e) {
+                // Checks the connection again, which no thread is reading.
+            }
         }
+        return sink.isOpen();
     }
 
     private void append(ResponseHead head) {
@@ -253,7 +351,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     /** Writes the buffer to the socket, and closes the connection if that fails. */
-    private synchronized void flush() {
+    private void flush() {
         if (bufferedBytes == 0) {
             return; // A deferred SendBatch flush may run after this response has ended and the next
             // has started, and must then not touch the socket.
@@ -261,9 +359,11 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         try {
             sink.write(buffer, 0, bufferedBytes);
         } catch (IOException e) {
-            sink.close();
+            fail();
         }
+        buffer = EMPTY;
         bufferedBytes = 0;
+        charge.forceResize(0);
     }
 
     static byte[] statusLine(ResponseHead head) {

@@ -7,6 +7,7 @@ import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.SingleRequestContext;
 
 import java.util.Set;
@@ -18,6 +19,7 @@ public final class Http1Selector implements ServerConnectionSelector {
 
     private final HttpHandler handler;
     private final ReadHeaderTimeout headerTimeout;
+    private final ServerMemory memory;
     private final ServerConnectionSelector helidonSelector =
             SingleRequestContext.HELIDON_HTTP1_SELECTOR;
 
@@ -26,9 +28,11 @@ public final class Http1Selector implements ServerConnectionSelector {
      *
      * @param handler handles the requests that it accepts; all others go to Helidon's routing
      */
-    public Http1Selector(HttpHandler handler, ReadHeaderTimeout headerTimeout) {
+    public Http1Selector(
+            HttpHandler handler, ReadHeaderTimeout headerTimeout, ServerMemory memory) {
         this.handler = handler;
         this.headerTimeout = headerTimeout;
+        this.memory = memory;
     }
 
     @Override
@@ -56,6 +60,6 @@ public final class Http1Selector implements ServerConnectionSelector {
         if (socket.protocolNegotiated() && socket.protocol().equals("h2")) {
             throw new CloseConnectionException("invalid HTTP/2 preface (RFC 9113 §3.4)");
         }
-        return new Http1ServerConnection(context, handler, helidonSelector, headerTimeout);
+        return new Http1ServerConnection(context, handler, helidonSelector, headerTimeout, memory);
     }
 }

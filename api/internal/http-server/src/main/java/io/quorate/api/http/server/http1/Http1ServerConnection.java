@@ -8,8 +8,13 @@ import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.ResponseHead;
+import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.RequestMemory;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.server.helidon.ClientSocket;
 import io.quorate.api.http.server.helidon.PeerAttributes;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 import io.quorate.api.http.server.helidon.SocketSink;
@@ -20,6 +25,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * An HTTP/1 server connection. Each request goes to the {@link HttpHandler} or, if that does not
@@ -31,6 +38,9 @@ import java.time.Duration;
  */
 public final class Http1ServerConnection implements ServerConnection {
     private static final int MAX_HEAD_BYTES = 64 << 10;
+
+    /** The heap of a request without its head, including a thread that it may block. */
+    private static final int REQUEST_BYTES = 8 << 10;
 
     /** The first byte of a ClientHello (RFC 8446, section 5.1). */
     private static final byte TLS_HANDSHAKE_RECORD_TYPE = 22;
@@ -45,9 +55,18 @@ public final class Http1ServerConnection implements ServerConnection {
     private final Attributes attributes;
     private final SocketSink sink;
     private final SocketInputBuffer input;
+    private final ServerMemory memory;
+    private final BufferCharge inputCharge;
+    private final AtomicInteger essentialRequests = new AtomicInteger();
 
-    /** The most recent request that {@link #handler} accepted; null if there was none. */
-    private volatile @Nullable Exchange exchange;
+    /** The response of {@link #handler} that is in progress; null if there is none. */
+    private final AtomicReference<@Nullable Http1ResponseWriter> response = new AtomicReference<>();
+
+    /** The memory of the request whose body is being read; null if there is none. */
+    private volatile @Nullable RequestMemory bodyMemory;
+
+    /** The buffered bytes of a request that is incomplete, or waits for the previous response. */
+    private volatile int waitingHeadBytes;
 
     /** The Helidon connection that is serving the current request; null if there is none. */
     private volatile @Nullable ServerConnection helidonConnection;
@@ -58,32 +77,37 @@ public final class Http1ServerConnection implements ServerConnection {
     private volatile boolean stopping;
     private volatile long lastActivityNanos = System.nanoTime();
 
-    /** A request in progress or completed, with its response. */
-    private record Exchange(HttpRequestListener listener, Http1ResponseWriter response) {}
-
     public Http1ServerConnection(
             ConnectionContext context,
             HttpHandler handler,
             ServerConnectionSelector helidonSelector,
-            ReadHeaderTimeout headerTimeout) {
+            ReadHeaderTimeout headerTimeout,
+            ServerMemory memory) {
         this.context = context;
         this.handler = handler;
         this.helidonSelector = helidonSelector;
         this.headerTimeout = headerTimeout;
         this.attributes = PeerAttributes.of(context);
         this.sink = new SocketSink(context.serverSocket());
-        this.input = new SocketInputBuffer(context.serverSocket(), context.dataReader());
+        this.memory = memory;
+        this.inputCharge = new BufferCharge(memory);
+        this.input =
+                new SocketInputBuffer(context.serverSocket(), context.dataReader(), inputCharge);
     }
 
     @Override
     public void handle(Limit limit) throws InterruptedException {
         sink.setReaderThread(Thread.currentThread());
+        if (context.serverSocket() instanceof ClientSocket socket) {
+            socket.setHeldInputBytes(this::heldInputBytes);
+        }
         try {
             while (serveNextRequest(limit)) {
                 lastActivityNanos = System.nanoTime();
             }
         } catch (BadRequestException e) {
-            if (exchange == null || exchange.response().abort()) {
+            Http1ResponseWriter currentResponse = response.get();
+            if (currentResponse == null || currentResponse.abort()) {
                 sendError(e.status);
             }
         } catch (EOFException e) {
@@ -93,34 +117,89 @@ public final class Http1ServerConnection implements ServerConnection {
             // A pending timeout would retain the connection's buffers for minutes, so it is
             // cancelled.
             headerTimeout.cancel(context);
-            if (exchange != null && !exchange.response().isFullyWritten()) {
-                exchange.listener().onCancel();
-            }
+            inputCharge.close();
+            Http1ResponseWriter currentResponse = response.get();
+            if (currentResponse != null) currentResponse.cancel();
             sink.close();
         }
+    }
+
+    /** Returns the memory that is held until the client sends more. */
+    private long heldInputBytes() {
+        RequestMemory requestMemory = bodyMemory;
+        return requestMemory != null && input.isFilling()
+                ? requestMemory.reservedBytes()
+                : waitingHeadBytes;
     }
 
     /** Serves one request. Returns false if the connection must be closed. */
     private boolean serveNextRequest(Limit limit)
             throws EOFException, BadRequestException, InterruptedException {
         int headEnd = awaitRequestHead();
-        if (exchange != null) {
-            exchange.response().awaitEnd();
-        }
-        RequestHead head = RequestHead.parse(input.bytes(), input.position(), headEnd, attributes);
-        boolean closeAfterResponse = head.closeConnection() || stopping;
-        Http1ResponseWriter response = new Http1ResponseWriter(sink, head, closeAfterResponse);
-        if (!handler.canHandle(head.request())) {
-            if (head.expectsContinue()) {
-                response.sendContinue();
-            }
-            return delegateToHelidon(head, headEnd, limit) && !closeAfterResponse && !stopping;
-        }
-        HttpRequestListener listener = handler.open(head.request(), response);
-        exchange = new Exchange(listener, response);
+        waitingHeadBytes = input.available();
+        if (!awaitResponse()) return false;
+        waitingHeadBytes = 0;
+        byte[] headBytes = RequestHead.withCrlf(input.bytes(), input.position(), headEnd);
         input.consume(headEnd - input.position());
-        readBody(listener, head, response);
-        return !(closeAfterResponse || stopping) || !response.isEnded();
+        RequestHead head = RequestHead.parse(headBytes, 0, headBytes.length, attributes);
+        RequestMemory requestMemory = admit(head.request(), headBytes);
+        boolean closeAfterResponse = head.closeConnection() || stopping;
+        Http1ResponseWriter writer =
+                new Http1ResponseWriter(sink, head, closeAfterResponse, memory, requestMemory);
+        boolean handled = false;
+        bodyMemory = requestMemory;
+        try {
+            if (!handler.canHandle(head.request())) {
+                if (head.expectsContinue()) {
+                    writer.sendContinue();
+                }
+                return delegateToHelidon(head, headBytes, requestMemory, limit)
+                        && !closeAfterResponse
+                        && !stopping;
+            }
+            HttpRequestListener listener = handler.open(head.request(), writer);
+            handled = true;
+            trackResponse(writer, listener, requestMemory);
+            readBody(listener, head, writer);
+            return !(closeAfterResponse || stopping) || !writer.isEnded();
+        } finally {
+            bodyMemory = null;
+            requestMemory.release();
+            if (!handled) requestMemory.release();
+        }
+    }
+
+    /** Waits for the previous response. Returns false if the connection is closed first. */
+    private boolean awaitResponse() throws InterruptedException {
+        Http1ResponseWriter currentResponse = response.get();
+        return currentResponse == null || currentResponse.awaitEnd();
+    }
+
+    private RequestMemory admit(HttpRequest request, byte[] headBytes) throws BadRequestException {
+        int lines = RequestHead.lineCount(headBytes, 0, headBytes.length);
+        RequestMemory requestMemory =
+                RequestMemory.tryAdmit(
+                        memory,
+                        request.path() + '?' + request.query(),
+                        REQUEST_BYTES + 2 * RequestMemory.headerBytes(headBytes.length, lines),
+                        essentialRequests);
+        if (requestMemory == null) throw new BadRequestException(429);
+        return requestMemory;
+    }
+
+    /** Makes a response the current one until it ends, and then releases its request. */
+    private void trackResponse(
+            Http1ResponseWriter writer, HttpRequestListener listener, RequestMemory requestMemory) {
+        response.set(writer);
+        var unused =
+                writer.outcome()
+                        .thenAccept(fullyWritten -> {
+                            lastActivityNanos = System.nanoTime();
+                            response.compareAndSet(writer, null);
+                            requestMemory.cancel();
+                            requestMemory.release();
+                            if (!fullyWritten) listener.onCancel();
+                        });
     }
 
     /**
@@ -153,9 +232,10 @@ public final class Http1ServerConnection implements ServerConnection {
                 timeoutStarted = true;
                 headerTimeout.start(context);
             }
-            // The last three bytes may be the start of the terminating CRLF CRLF.
+            // The last three bytes may be the start of the empty line that ends the head.
             scannedBytes = Math.max(0, input.available() - 3);
             idle = !timeoutStarted;
+            waitingHeadBytes = input.available();
             boolean open = input.fill();
             idle = false;
             if (!open) {
@@ -191,9 +271,12 @@ public final class Http1ServerConnection implements ServerConnection {
      * Passes a request to Helidon's routing. Returns false if Helidon wants to close the
      * connection.
      */
-    private boolean delegateToHelidon(RequestHead head, int headEnd, Limit limit)
+    private boolean delegateToHelidon(
+            RequestHead head, byte[] headBytes, RequestMemory requestMemory, Limit limit)
             throws InterruptedException {
-        HelidonHttp1Bridge bridge = new HelidonHttp1Bridge(context, input, head, headEnd);
+        HelidonHttp1Bridge bridge =
+                new HelidonHttp1Bridge(
+                        context, input, head, headBytes, requestMemory, new BufferCharge(memory));
         ServerConnection connection = helidonSelector.connection(bridge);
         helidonConnection = connection;
         try {
@@ -226,8 +309,8 @@ public final class Http1ServerConnection implements ServerConnection {
     }
 
     private boolean isResponding() {
-        Exchange currentExchange = exchange;
-        return currentExchange != null && !currentExchange.response().isEnded();
+        Http1ResponseWriter currentResponse = response.get();
+        return currentResponse != null && !currentResponse.isEnded();
     }
 
     /**

@@ -107,22 +107,22 @@ final class RequestBodyReader {
     private String readLine() throws EOFException, BadRequestException {
         int length = 0;
         while (true) {
-            for (; length + 1 < input.available(); length++) {
-                int position = input.position() + length;
-                if (input.bytes()[position] == '\r' && input.bytes()[position + 1] == '\n') {
-                    String line =
-                            new String(
-                                    input.bytes(),
-                                    input.position(),
-                                    length,
-                                    StandardCharsets.ISO_8859_1);
-                    // A proxy might treat a bare CR or LF as a line terminator (RFC 9112 §2.2).
-                    if (line.chars().anyMatch(c -> c < ' ' && c != '\t')) {
-                        throw new BadRequestException(400);
-                    }
-                    input.consume(length + 2);
-                    return line;
+            for (; length < input.available(); length++) {
+                if (input.bytes()[input.position() + length] != '\n') continue;
+                String text =
+                        new String(
+                                input.bytes(),
+                                input.position(),
+                                length,
+                                StandardCharsets.ISO_8859_1);
+                // Proxies disagree on whether a bare CR or LF ends a line (RFC 9112 §2.2).
+                if (!text.endsWith("\r")) throw new BadRequestException(400);
+                String line = text.substring(0, length - 1);
+                if (line.chars().anyMatch(c -> c < ' ' && c != '\t')) {
+                    throw new BadRequestException(400);
                 }
+                input.consume(length + 1);
+                return line;
             }
             if (length > MAX_LINE_BYTES) {
                 throw new BadRequestException(400);

@@ -5,6 +5,7 @@ import io.quorate.api.http.HttpRequest;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -29,19 +30,40 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
      * Returns the offset after the empty line that ends a head, or -1 if the range contains none.
      */
     static int findEnd(byte[] bytes, int from, int to) {
-        for (int i = from + 3; i < to; i++) {
-            if (bytes[i] == '\n'
-                    && bytes[i - 1] == '\r'
-                    && bytes[i - 2] == '\n'
-                    && bytes[i - 3] == '\r') {
-                return i + 1;
-            }
+        for (int i = from + 1; i < to; i++) {
+            if (bytes[i] != '\n') continue;
+            int lineStart = bytes[i - 1] == '\r' ? i - 1 : i;
+            if (lineStart > from && bytes[lineStart - 1] == '\n') return i + 1;
         }
         return -1;
     }
 
     /**
-     * Parses a complete request head.
+     * Copies a head, and turns each bare LF into CRLF. Like Go, the server accepts LF as a line
+     * terminator in a head (RFC 9112 §2.2). Both this parser and Helidon's see only the copy, so
+     * they cannot disagree about where a line ends.
+     */
+    static byte[] withCrlf(byte[] bytes, int from, int to) {
+        byte[] copy = new byte[to - from + lineCount(bytes, from, to)];
+        int length = 0;
+        for (int i = from; i < to; i++) {
+            if (bytes[i] == '\n' && bytes[i - 1] != '\r') copy[length++] = '\r';
+            copy[length++] = bytes[i];
+        }
+        return Arrays.copyOf(copy, length);
+    }
+
+    /** Returns the number of line terminators in a range. */
+    static int lineCount(byte[] bytes, int from, int to) {
+        int count = 0;
+        for (int i = from; i < to; i++) {
+            if (bytes[i] == '\n') count++;
+        }
+        return count;
+    }
+
+    /**
+     * Parses a complete request head whose lines end in CRLF.
      *
      * @param attributes the connection attributes
      * @throws BadRequestException if the head is malformed or requires an unsupported feature

@@ -41,6 +41,11 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
      */
     private final boolean chunked;
 
+    private final HttpResponseWriter response;
+
+    /** Confined to {@link #onBody}. */
+    private long bodyBytes;
+
     /** The encoded request head; null once Helidon has read it. */
     private byte @Nullable [] headBytes;
 
@@ -54,6 +59,7 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
     public HelidonHttp2Bridge(
             ConnectionContext connection, HttpRequest request, HttpResponseWriter response) {
         super(connection);
+        this.response = response;
         boolean lengthUnknown = request.header("content-length").isEmpty();
         this.bodyEnded = lengthUnknown && METHODS_WITHOUT_BODY.contains(request.method());
         this.lastChunkSent = bodyEnded;
@@ -162,6 +168,11 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
+        bodyBytes += length;
+        if (!response.reserveRequestBytes(bodyReservationBytes(bodyBytes))) {
+            onCancel();
+            return;
+        }
         byte[] chunk = Arrays.copyOfRange(bytes, offset, offset + length);
         synchronized (this) {
             while (bodyChunks.size() >= MAX_QUEUED_CHUNKS && !routingFinished && !cancelled) {

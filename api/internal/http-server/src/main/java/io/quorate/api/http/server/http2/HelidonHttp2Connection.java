@@ -6,6 +6,7 @@ import io.helidon.webserver.spi.ServerConnection;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
+import io.quorate.api.http.server.helidon.ClientSocket;
 import io.quorate.api.http.server.helidon.PeerAttributes;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 import io.quorate.api.http.server.helidon.SocketSink;
@@ -15,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 
 /**
- * An HTTP/2 connection on a Helidon listener. Helidon's connection thread reads from the socket and
- * feeds a {@link GrpcServerConnection}, which writes to the socket directly.
+ * An HTTP/2 connection of a listener. The connection's thread reads from the socket and feeds a
+ * {@link GrpcServerConnection}, which writes to the socket directly.
  */
 final class HelidonHttp2Connection implements ServerConnection {
     private final GrpcServer server;
@@ -44,8 +45,11 @@ final class HelidonHttp2Connection implements ServerConnection {
         GrpcServerConnection connection =
                 server.open(sink, PeerAttributes.of(context), httpHandler);
         grpcConnection = connection;
+        if (context.serverSocket() instanceof ClientSocket socket) {
+            socket.setHeldInputBytes(connection::partialInputBytes);
+        }
         SocketInputBuffer input =
-                new SocketInputBuffer(context.serverSocket(), context.dataReader());
+                new SocketInputBuffer(context.serverSocket(), context.dataReader(), null);
         try {
             // Keeps reading after the connection has ended, because returning would close the
             // socket before the last frames, such as GOAWAY, are written. The sink is closed after
@@ -63,7 +67,7 @@ final class HelidonHttp2Connection implements ServerConnection {
 
     /**
      * Returns zero after the first request: a connection with a quiet watch is not idle, and
-     * keepalive detects dead clients. Until then, Helidon's idle timeout applies.
+     * keepalive detects dead clients. Until then, the listener's idle timeout applies.
      */
     @Override
     public Duration idleTime() {
@@ -73,7 +77,7 @@ final class HelidonHttp2Connection implements ServerConnection {
                 : Duration.ofNanos(System.nanoTime() - openedNanos);
     }
 
-    /** Called when Helidon shuts down: first gracefully, then with {@code interrupt} set. */
+    /** Called when the listener shuts down: first gracefully, then with {@code interrupt} set. */
     @Override
     public void close(boolean interrupt) {
         GrpcServerConnection connection = grpcConnection;

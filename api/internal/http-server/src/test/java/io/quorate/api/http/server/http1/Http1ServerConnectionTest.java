@@ -12,6 +12,7 @@ import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.filter.ConnectionCloseFilter;
 import io.quorate.api.http.server.helidon.StreamConnectionContext;
@@ -32,6 +33,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
@@ -298,10 +300,27 @@ final class Http1ServerConnectionTest {
                 };
         try (ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(Duration.ofMinutes(1))) {
             var context = new StreamConnectionContext(new StreamSocket(input, output), null, null);
-            connection.set(new Http1ServerConnection(context, handler, null, headerTimeout));
+            connection.set(
+                    new Http1ServerConnection(
+                            context, handler, null, headerTimeout, ServerMemory.DEFAULT));
             connection.get().handle(FixedLimit.create());
         }
         assertTrue(output.toString(StandardCharsets.US_ASCII).endsWith("\r\n\r\none"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/route, <one>", "/echo, one"})
+    void bareLineFeedsEndTheLinesOfAHead(String path, String expectedBody) throws IOException {
+        for (String end : List.of("\n\n", "\r\n\n", "\n\r\n")) {
+            send("POST " + path + " HTTP/1.1\nHost: a\nContent-Length: 3" + end + "one");
+            assertTrue(readUntil(expectedBody).startsWith("HTTP/1.1 200 OK\r\n"));
+        }
+    }
+
+    @Test
+    void bareLineFeedInChunkedBodyIsRejected() throws IOException {
+        send("POST /echo HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n1\n");
+        assertTrue(readAll().startsWith("HTTP/1.1 400 "));
     }
 
     /** The health checks of proxies use HTTP/1.0. */

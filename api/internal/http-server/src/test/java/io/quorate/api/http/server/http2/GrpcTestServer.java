@@ -44,7 +44,8 @@ final class GrpcTestServer implements GrpcConformanceContract.Server {
             GrpcServerSettings settings,
             TrafficListener trafficListener) {
         ReadHeaderTimeout headerTimeout = new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
-        config.addConnectionSelector(new Http1Selector(HttpHandler.NONE, headerTimeout));
+        config.addConnectionSelector(
+                new Http1Selector(HttpHandler.NONE, headerTimeout, settings.memory()));
         return GrpcEndpoint.install(
                 config, services, Optional.of(HttpHandler.NONE), settings, trafficListener);
     }

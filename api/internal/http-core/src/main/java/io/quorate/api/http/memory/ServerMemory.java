@@ -1,0 +1,150 @@
+package io.quorate.api.http.memory;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.common.memory.MemoryPool;
+
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The memory that all listeners of a server share. Thread-safe.
+ *
+ * <p>Connections, streams, unread input and unsent output are charged to the {@linkplain
+ * MemoryBudget#connections() connections pool}. Each charge has a {@link Priority}, so that idle
+ * connections cannot lock out requests, and large transfers cannot lock out health checks. Request
+ * bodies are reserved in the requests pool; see {@link RequestMemory}.
+ */
+public final class ServerMemory {
+    /** The message of an overload error. Clients of etcd match on this text. */
+    public static final String OVERLOAD_MESSAGE = "etcdserver: too many requests";
+
+    /** The budget of all servers in this JVM that are not given their own. */
+    public static final ServerMemory DEFAULT = new ServerMemory(MemoryBudget.ofMaxHeap());
+
+    /** Grants every charge. */
+    public static final ServerMemory UNLIMITED =
+            new ServerMemory(MemoryBudget.ofHeap(Long.MAX_VALUE / 2));
+
+    /** How long a request waits for memory before it is rejected. */
+    public static final Duration MAX_WAIT = Duration.ofSeconds(30);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(50);
+    private static final int LOW_MEMORY_PERCENT = 90;
+
+    /** How far a charge may fill the connections pool. Above 100 %, it overdraws the pool. */
+    public enum Priority {
+        /** Request bodies that would otherwise wait for the requests pool. */
+        OPPORTUNISTIC(50),
+        /** Connections, and requests that can stay open indefinitely. */
+        LONG_LIVED(100),
+        /** Large buffers. */
+        BULK(110),
+        /** Short requests and small buffers. */
+        NORMAL(116),
+        /** The reserve for health checks, lease renewals and recovery by an operator. */
+        ESSENTIAL(120);
+
+        private final int percent;
+
+        Priority(int percent) {
+            this.percent = percent;
+        }
+    }
+
+    /** Describes the requests of an API. Implementations must be thread-safe. */
+    public interface RequestClassifier {
+        /** Returns whether a request for a path and query can stay open indefinitely. */
+        default boolean isLongLived(String target) {
+            return false;
+        }
+
+        /** Returns whether a request for a path and query may use the reserve. */
+        default boolean isEssential(String target) {
+            return false;
+        }
+
+        /** Estimates the heap, in bytes, that a serialized request occupies once it is parsed. */
+        default long parsedBytes(MethodDescriptor<?, ?> method, byte[] message) {
+            return message.length;
+        }
+    }
+
+    private final MemoryPool connections;
+    private final MemoryPool requests;
+    private final MemoryPool responses;
+    private final RequestClassifier classifier;
+
+    /** Creates an instance that treats all requests alike. */
+    public ServerMemory(MemoryBudget budget) {
+        this(budget, new RequestClassifier() {});
+    }
+
+    public ServerMemory(MemoryBudget budget, RequestClassifier classifier) {
+        this.connections = budget.connections();
+        this.requests = budget.requests();
+        this.responses = budget.responses();
+        this.classifier = classifier;
+    }
+
+    /** Charges bytes to the connections pool if they fit. Never blocks. */
+    public boolean tryCharge(long bytes, Priority priority) {
+        return connections.tryAcquireWithin(bytes, limitBytes(priority.percent));
+    }
+
+    /** Returns whether a charge would fit at this moment. */
+    public boolean hasRoom(long bytes, Priority priority) {
+        return connections.usedBytes() + bytes <= limitBytes(priority.percent);
+    }
+
+    /** Returns the pool that charges are released to. */
+    public MemoryPool connections() {
+        return connections;
+    }
+
+    /** Returns the pool for request bodies. */
+    public MemoryPool requests() {
+        return requests;
+    }
+
+    public RequestClassifier classifier() {
+        return classifier;
+    }
+
+    /** Returns whether the connections pool is nearly full. */
+    public boolean isLow() {
+        return connections.usedBytes() > limitBytes(LOW_MEMORY_PERCENT);
+    }
+
+    /** Returns whether others need the memory that a stalled request or response may hold. */
+    public boolean isContended() {
+        return isLow() || requests.waiterCount() > 0 || responses.waiterCount() > 0;
+    }
+
+    /**
+     * Repeats a charge until it succeeds, for at most 30 s. The pool's FIFO queue is not used,
+     * because it knows no priorities. The caller must hold no uncharged memory while it waits.
+     *
+     * @return false after the timeout or an interrupt, or once {@code cancelled} returns true
+     */
+    public boolean await(BooleanSupplier attempt, BooleanSupplier cancelled) {
+        for (long retries = 0; !attempt.getAsBoolean(); retries++) {
+            if (cancelled.getAsBoolean()) return false;
+            if (retries == MAX_WAIT.dividedBy(RETRY_INTERVAL)) {
+                connections.recordRejection();
+                return false;
+            }
+            try {
+                Thread.sleep(RETRY_INTERVAL);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private long limitBytes(int percent) {
+        return connections.capacityBytes() / 100 * percent;
+    }
+}

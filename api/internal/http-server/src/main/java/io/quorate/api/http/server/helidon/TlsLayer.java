@@ -1,0 +1,235 @@
+package io.quorate.api.http.server.helidon;
+
+import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.memory.ServerMemory.Priority;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateEncodingException;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.locks.ReentrantLock;
+
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLEngineResult.Status;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+
+/**
+ * Drives the {@link SSLEngine} of a {@link ClientSocket}. Between reads it buffers only an
+ * incomplete record. That record and the state of the handshake are charged to the server's memory.
+ * One thread may read while another writes.
+ */
+final class TlsLayer {
+    private static final byte[] EMPTY = {};
+
+    /** The heap of a handshake beyond what grows with the client's messages. */
+    private static final int HANDSHAKE_BYTES = 12 << 10;
+
+    /** The ratio of the heap of parsed handshake messages and certificates to their encoding. */
+    private static final int PARSED_SIZE_FACTOR = 4;
+
+    /**
+     * The engine requires room for a record of the maximum size, however little it encrypts. All
+     * connections share these buffers, and none holds one while it is blocked.
+     */
+    private static final BlockingQueue<ByteBuffer> RECORD_BUFFERS = new ArrayBlockingQueue<>(16);
+
+    private final ClientSocket socket;
+    private final SSLEngine engine;
+    private final ServerMemory memory;
+    private final BufferCharge charge;
+    private final boolean essential;
+    private final ReentrantLock writeLock = new ReentrantLock();
+
+    private volatile boolean established;
+    private volatile int heldBytes = HANDSHAKE_BYTES;
+
+    // Confined to the reader thread.
+    private byte[] ciphertext = EMPTY;
+    private long handshakeBytesRead;
+    private long certificateBytes = -1;
+
+    TlsLayer(ClientSocket socket, SSLEngine engine, ServerMemory memory, boolean essential) {
+        this.socket = socket;
+        this.engine = engine;
+        this.memory = memory;
+        this.charge = new BufferCharge(memory);
+        this.essential = essential;
+    }
+
+    /** Returns the next plaintext, or null at end of stream. */
+    byte @Nullable [] read() throws IOException {
+        while (!engine.isInboundDone()) {
+            heldBytes = established ? ciphertext.length : HANDSHAKE_BYTES;
+            if (!receive()) break;
+            heldBytes = 0;
+            byte[] plaintext = decrypt();
+            updateCharge();
+            if (plaintext.length > 0) return plaintext;
+        }
+        return null;
+    }
+
+    /** Appends the next input to the ciphertext. Returns false at end of stream. */
+    private boolean receive() throws IOException {
+        byte[] bytes = socket.readFromChannel();
+        if (bytes == null) return false;
+        if (ciphertext.length == 0) {
+            ciphertext = bytes;
+        } else {
+            ciphertext = Arrays.copyOf(ciphertext, ciphertext.length + bytes.length);
+            System.arraycopy(bytes, 0, ciphertext, ciphertext.length - bytes.length, bytes.length);
+        }
+        if (!established) {
+            handshakeBytesRead += bytes.length;
+            awaitHandshakeMemory();
+        }
+        return true;
+    }
+
+    /** Decrypts all complete records, and advances the handshake. */
+    private byte[] decrypt() throws IOException {
+        ByteBuffer source = ByteBuffer.wrap(ciphertext);
+        // Plaintext is never longer than its records.
+        ByteBuffer target = ByteBuffer.allocate(ciphertext.length);
+        while (source.hasRemaining()) {
+            SSLEngineResult result = engine.unwrap(source, target);
+            // BUFFER_OVERFLOW also means an incomplete record: the engine checks the target first.
+            if (result.getStatus() != Status.OK) break;
+            continueHandshake(result.getHandshakeStatus());
+        }
+        ciphertext = Arrays.copyOfRange(ciphertext, source.position(), source.limit());
+        return Arrays.copyOf(target.array(), target.position());
+    }
+
+    /** Runs the steps of a handshake or key update that need no further input. */
+    private void continueHandshake(HandshakeStatus initialStatus) throws IOException {
+        HandshakeStatus status = initialStatus;
+        while (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_WRAP) {
+            for (var task = engine.getDelegatedTask(); task != null; ) {
+                task.run();
+                task = engine.getDelegatedTask();
+            }
+            // Also throws the exception of a task that failed.
+            SSLEngineResult result = sendRecord(ByteBuffer.wrap(EMPTY));
+            if (result.getStatus() == Status.CLOSED) throw new SSLException("closed");
+            status = result.getHandshakeStatus();
+        }
+        if (status == HandshakeStatus.FINISHED) established = true;
+    }
+
+    /** Lets handshakes queue up when memory is short. The engine's timeout bounds the wait. */
+    private void awaitHandshakeMemory() throws IOException {
+        long bytes = HANDSHAKE_BYTES + PARSED_SIZE_FACTOR * handshakeBytesRead;
+        // Only the input of a new client is small enough to be held uncharged while it waits.
+        boolean mayWait = ciphertext.length <= 4 << 10;
+        if (!memory.await(() -> tryCharge(bytes), () -> !mayWait || !socket.isConnected())) {
+            throw new IOException(ServerMemory.OVERLOAD_MESSAGE);
+        }
+    }
+
+    private void updateCharge() throws IOException {
+        if (!established) return;
+        if (certificateBytes < 0) certificateBytes = intermediateCertificateBytes();
+        if (!tryCharge(certificateBytes + ciphertext.length)) {
+            memory.connections().recordRejection();
+            throw new IOException(ServerMemory.OVERLOAD_MESSAGE);
+        }
+    }
+
+    private boolean tryCharge(long bytes) {
+        return essential ? charge.tryResize(bytes, Priority.ESSENTIAL) : charge.tryResize(bytes);
+    }
+
+    /** Returns the heap of the client's certificates after the first, which it may add at will. */
+    private long intermediateCertificateBytes() throws SSLException {
+        Certificate[] chain = Objects.requireNonNullElse(peerChain(), new Certificate[0]);
+        long bytes = 0;
+        try {
+            for (int i = 1; i < chain.length; i++) bytes += chain[i].getEncoded().length;
+        } catch (CertificateEncodingException e) {
+            throw new SSLException(e);
+        }
+        return PARSED_SIZE_FACTOR * bytes;
+    }
+
+    void write(byte[] bytes, int offset, int length) throws IOException {
+        ByteBuffer source = ByteBuffer.wrap(bytes, offset, length);
+        while (source.hasRemaining()) {
+            // A record that consumes nothing is a key update (RFC 8446 §4.6.3).
+            SSLEngineResult result = sendRecord(source);
+            if (result.getStatus() != Status.OK || result.bytesProduced() == 0) {
+                throw new SSLException("the TLS session is not open");
+            }
+        }
+    }
+
+    /** Encrypts and writes at most one record. */
+    private SSLEngineResult sendRecord(ByteBuffer source) throws IOException {
+        writeLock.lock();
+        try {
+            int packetBytes = engine.getSession().getPacketBufferSize();
+            ByteBuffer buffer = RECORD_BUFFERS.poll();
+            if (buffer == null || buffer.capacity() < packetBytes) {
+                buffer = ByteBuffer.allocate(packetBytes);
+            }
+            SSLEngineResult result = engine.wrap(source, buffer.clear());
+            if (result.getStatus() == Status.BUFFER_OVERFLOW) {
+                throw new SSLException("a record is larger than the session permits");
+            }
+            byte[] record = Arrays.copyOf(buffer.array(), buffer.position());
+            RECORD_BUFFERS.offer(buffer);
+            socket.writeToChannel(record, 0, record.length);
+            return result;
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    /** Sends close_notify, or the alert of a failed handshake, unless a write is in progress. */
+    void sendCloseAlert() throws IOException {
+        if (!writeLock.tryLock()) return;
+        try {
+            engine.closeOutbound();
+            while (!engine.isOutboundDone()) {
+                if (sendRecord(ByteBuffer.wrap(EMPTY)).bytesProduced() == 0) break;
+            }
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    void releaseMemory() {
+        charge.close();
+    }
+
+    /** Returns the memory that is held until the client completes a record or the handshake. */
+    int heldBytes() {
+        return heldBytes;
+    }
+
+    String applicationProtocol() {
+        return Objects.requireNonNullElse(engine.getApplicationProtocol(), "");
+    }
+
+    Certificate @Nullable [] peerChain() {
+        try {
+            return engine.getSession().getPeerCertificates();
+        } catch (SSLPeerUnverifiedException e) {
+            return null;
+        }
+    }
+
+    Certificate @Nullable [] localChain() {
+        return engine.getSession().getLocalCertificates();
+    }
+}

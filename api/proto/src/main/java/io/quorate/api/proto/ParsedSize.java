@@ -1,0 +1,78 @@
+package io.quorate.api.proto;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+
+import java.io.IOException;
+
+/**
+ * Estimates the heap that a message occupies once it is parsed, without parsing it. The serialized
+ * size alone is no guide: a field of two bytes can become an object of a hundred.
+ */
+public final class ParsedSize {
+    private static final int FIELD_BYTES = 96;
+
+    /** An unknown field is kept in a tree, with a list for each wire type. */
+    private static final int UNKNOWN_FIELD_BYTES = 384;
+
+    /** A byte of a packed field can become an element of a list that has room to grow. */
+    private static final int PACKED_BYTE_BYTES = 12;
+
+    /** The parser rejects a message that is nested more deeply. */
+    private static final int MAX_DEPTH = 100;
+
+    private final CodedInputStream in;
+    private long bytes;
+
+    private ParsedSize(byte[] message) {
+        this.in = CodedInputStream.newInstance(message);
+        this.bytes = message.length;
+    }
+
+    /**
+     * Returns the estimate in bytes, which is at least the serialized size. For a malformed message
+     * it covers what the parser builds before it fails.
+     */
+    public static long estimate(Descriptor type, byte[] message) {
+        ParsedSize size = new ParsedSize(message);
+        try {
+            size.addFields(type, 0);
+        } catch (IOException e) {
+            // The parser reports the error.
+        }
+        return size.bytes;
+    }
+
+    private void addFields(Descriptor type, int depth) throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            int wireType = WireFormat.getTagWireType(tag);
+            boolean delimited = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+            int start = in.getTotalBytesRead();
+            if (wireType == WireFormat.WIRETYPE_START_GROUP) {
+                // The API has no groups, so each field in this one is unknown and has two bytes.
+                try {
+                    in.skipField(tag);
+                } finally {
+                    bytes += (1L + (in.getTotalBytesRead() - start) / 2) * UNKNOWN_FIELD_BYTES;
+                }
+            } else if (field != null && delimited && field.isPackable()) {
+                in.skipField(tag);
+                bytes += (long) (in.getTotalBytesRead() - start) * PACKED_BYTE_BYTES;
+            } else if (field == null || field.getLiteType().getWireType() != wireType) {
+                bytes += UNKNOWN_FIELD_BYTES;
+                in.skipField(tag);
+            } else if (field.getType() == FieldDescriptor.Type.MESSAGE && depth < MAX_DEPTH) {
+                bytes += FIELD_BYTES;
+                int outerLimit = in.pushLimit(in.readRawVarint32());
+                addFields(field.getMessageType(), depth + 1);
+                in.popLimit(outerLimit);
+            } else {
+                if (delimited || field.isRepeated()) bytes += FIELD_BYTES;
+                in.skipField(tag);
+            }
+        }
+    }
+}
