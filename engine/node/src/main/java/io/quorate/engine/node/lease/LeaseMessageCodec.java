@@ -1,5 +1,6 @@
 package io.quorate.engine.node.lease;
 
+import io.quorate.engine.state.model.EtcdError;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 
@@ -20,6 +21,11 @@ import java.util.List;
  * wire format.
  */
 final class LeaseMessageCodec {
+    /** Only etcd members ask the leader for the keys of a lease; others list their own. */
+    private static final long MAX_KEYS_HEAP_BYTES = 8 << 20;
+
+    private static final long KEY_OVERHEAD_BYTES = 48;
+
     /** Maximum number of leases per batch, which makes a request of 32 KiB. */
     static final int MAX_BATCH_SIZE = 4096;
 
@@ -124,7 +130,12 @@ final class LeaseMessageCodec {
                         .setID(timeToLive.id())
                         .setTTL(timeToLive.remainingTtl())
                         .setGrantedTTL(timeToLive.grantedTtl());
-        keys.forEach(key -> response.addKeys(UnsafeByteOperations.unsafeWrap(key)));
+        long heapBytes = 0;
+        for (byte[] key : keys) {
+            heapBytes += KEY_OVERHEAD_BYTES + key.length;
+            if (heapBytes > MAX_KEYS_HEAP_BYTES) throw EtcdError.OVERLOADED.exception();
+            response.addKeys(UnsafeByteOperations.unsafeWrap(key));
+        }
         return LeaseInternalResponse.newBuilder()
                 .setLeaseTimeToLiveResponse(response)
                 .build()

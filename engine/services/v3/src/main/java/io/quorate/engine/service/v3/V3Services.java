@@ -150,12 +150,11 @@ public final class V3Services {
                         .bindService(),
                 StreamedResponse.allowIn(
                         new LeaseService(node, authenticator, responses, streamer).bindService()),
-                new AuthService(
+                StreamedResponse.allowIn(new AuthService(
                                 node,
                                 authenticator,
                                 new Passwords(settings.bcryptCost()),
-                                responses)
-                        .bindService(),
+                                responses, streamer).bindService()),
                 new LockService(lockQueue, responses).bindService(),
                 StreamedResponse.allowIn(
                         new ElectionService(node, lockQueue, responses, streamer).bindService()));

@@ -47,12 +47,12 @@ public final class ResponseStreamer {
     /** The memory for sorting a lease, and for its encoded ID. */
     private static final long BYTES_PER_LISTED_LEASE = 96;
 
-    private static final Duration LEASE_LIST_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration LIST_TIMEOUT = Duration.ofSeconds(30);
 
     private final StateMachine state;
     private final Responses responses;
     private final RangeBuffers buffers;
-    private final MemoryPool leaseLists;
+    private final MemoryPool lists;
 
     /**
      * Creates a streamer.
@@ -64,7 +64,7 @@ public final class ResponseStreamer {
         this.state = state;
         this.responses = responses;
         this.buffers = new RangeBuffers(share, nanoClock);
-        this.leaseLists = share.partition(share.capacityBytes() / 16);
+        this.lists = share.partition(share.capacityBytes() / 16);
     }
 
     public StreamedResponse range(RangeResult result, BooleanSupplier isCanceled) {
@@ -138,33 +138,43 @@ public final class ResponseStreamer {
     }
 
     /**
-     * Streams a {@code LeaseLeasesResponse}. Leases have no history that could be pinned, so their
-     * IDs are kept in memory until they have been sent.
+     * Streams a {@code LeaseLeasesResponse}; see {@link #inMemory}.
      *
      * @param ids called once the memory has been reserved
-     * @throws EtcdException OVERLOADED if the memory does not become available
      */
     public StreamedResponse leases(Supplier<List<Long>> ids) {
-        long bytes = state.leaseCount() * BYTES_PER_LISTED_LEASE;
-        if (!leaseLists.acquire(bytes, LEASE_LIST_TIMEOUT)) {
-            leaseLists.recordRejection();
+        long revision = state.revision();
+        var fields = LeaseLeasesResponse.newBuilder().setHeader(responses.header(revision)).build();
+        return inMemory(
+                revision,
+                state.leaseCount() * BYTES_PER_LISTED_LEASE,
+                () -> fields.toByteString().concat(encodeLeases(ids.get())));
+    }
+
+    /**
+     * Streams a list of leases, users or roles. These have no history that could be pinned, so the
+     * encoded response stays in memory until it has been sent.
+     *
+     * @param heapBytes the memory that encoding needs
+     * @param encode called once that memory has been reserved
+     * @throws EtcdException OVERLOADED if it does not become available
+     */
+    public StreamedResponse inMemory(long revision, long heapBytes, Supplier<ByteString> encode) {
+        if (heapBytes <= INLINE_BYTES) {
+            return new StreamedResponse(
+                    revision, new Encoding().add(encode.get()), buffers, () -> {});
+        }
+        if (!lists.acquire(heapBytes, LIST_TIMEOUT)) {
+            lists.recordRejection();
             throw EtcdError.OVERLOADED.exception();
         }
         try {
-            ByteString leases = encodeLeases(ids.get());
-            ResponseHeader header = responses.header(state.revision());
-            Encoding encoding =
-                    new Encoding()
-                            .add(LeaseLeasesResponse.newBuilder().setHeader(header).build())
-                            .add(leases);
-            leaseLists.forceAcquire(leases.size());
+            ByteString bytes = encode.get();
+            lists.forceAcquire(bytes.size());
             return new StreamedResponse(
-                    header.getRevision(),
-                    encoding,
-                    buffers,
-                    () -> leaseLists.release(leases.size()));
+                    revision, new Encoding().add(bytes), buffers, () -> lists.release(bytes.size()));
         } finally {
-            leaseLists.release(bytes);
+            lists.release(heapBytes);
         }
     }
 

@@ -27,6 +27,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * memory, and throws {@link io.grpc.StatusRuntimeException} if it fails.
  */
 public final class StreamedResponse extends InputStream implements KnownLength {
+    private static final int YIELD_BYTES = 1 << 20;
+
     private final long revision;
     private final int size;
     private final Iterator<Encoding.Part> parts;
@@ -102,6 +104,8 @@ public final class StreamedResponse extends InputStream implements KnownLength {
         } catch (RuntimeException failure) {
             throw GrpcStatuses.status(unlessRevisionLost(failure)).asRuntimeException();
         }
+        // Virtual threads are not preempted, and a fast client may never make this one block.
+        if ((remaining - count) / YIELD_BYTES != remaining / YIELD_BYTES) Thread.yield();
         remaining -= count;
         return count;
     }

@@ -1,5 +1,8 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
+import com.google.protobuf.MessageLite;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.AuthDisableRequest;
@@ -61,17 +64,22 @@ import java.util.function.Function;
 public final class AuthService extends AuthGrpc.AuthImplBase {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
+    /** The heap size of a name or a permission in a response, excluding its bytes. */
+    private static final long ELEMENT_OVERHEAD_BYTES = 128;
+
     private final Node node;
     private final AuthInterceptor authenticator;
     private final Passwords passwords;
     private final Responses responses;
+    private final ResponseStreamer streamer;
 
     public AuthService(
-            Node node, AuthInterceptor authenticator, Passwords passwords, Responses responses) {
+            Node node, AuthInterceptor authenticator, Passwords passwords, Responses responses, ResponseStreamer streamer) {
         this.node = node;
         this.authenticator = authenticator;
         this.passwords = passwords;
         this.responses = responses;
+        this.streamer = streamer;
     }
 
     @Override
@@ -166,15 +174,15 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     /** Returns the roles of a user. */
     @Override
     public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     var userRoles =
                             (Result.Names) propose(new AuthCommand.UserGet(request.getName()));
-                    return AuthUserGetResponse.newBuilder()
-                            .setHeader(responses.header(userRoles.revision()))
+                    return stream(userRoles, header -> AuthUserGetResponse.newBuilder()
+                            .setHeader(header)
                             .addAllRoles(userRoles.names())
-                            .build();
+                            .build());
                 });
     }
 
@@ -182,14 +190,14 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void userList(
             AuthUserListRequest request, StreamObserver<AuthUserListResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     var users = (Result.Names) propose(new AuthCommand.UserList());
-                    return AuthUserListResponse.newBuilder()
-                            .setHeader(responses.header(users.revision()))
+                    return stream(users, header -> AuthUserListResponse.newBuilder()
+                            .setHeader(header)
                             .addAllUsers(users.names())
-                            .build();
+                            .build());
                 });
     }
 
@@ -252,19 +260,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     /** Returns the permissions of a role. */
     @Override
     public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     var rolePermissions =
                             (Result.Permissions)
                                     propose(new AuthCommand.RoleGet(request.getRole()));
-                    AuthRoleGetResponse.Builder response =
-                            AuthRoleGetResponse.newBuilder()
-                                    .setHeader(responses.header(rolePermissions.revision()));
-                    rolePermissions
-                            .permissions()
-                            .forEach(permission -> response.addPerm(toProto(permission)));
-                    return response.build();
+                    return stream(rolePermissions);
                 });
     }
 
@@ -272,14 +274,14 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void roleList(
             AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> observer) {
-        UnaryCalls.respond(
+        UnaryCalls.respondOrStream(
                 observer,
                 () -> {
                     var roles = (Result.Names) propose(new AuthCommand.RoleList());
-                    return AuthRoleListResponse.newBuilder()
-                            .setHeader(responses.header(roles.revision()))
+                    return stream(roles, header -> AuthRoleListResponse.newBuilder()
+                            .setHeader(header)
                             .addAllRoles(roles.names())
-                            .build();
+                            .build());
                 });
     }
 
@@ -347,5 +349,24 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     private Result propose(AuthCommand command) {
         return node.propose(command, authenticator.linearizableCaller()).join();
+    }
+
+    private StreamedResponse stream(Result.Names result, Function<ResponseHeader, MessageLite> toMessage) {
+        // UTF-8 needs at most three bytes per char.
+        long bytes = result.names().stream().mapToLong(name -> ELEMENT_OVERHEAD_BYTES + 3L * name.length()).sum();
+        ResponseHeader header = responses.header(result.revision());
+        return streamer.inMemory(result.revision(), bytes, () -> toMessage.apply(header).toByteString());
+    }
+
+    private StreamedResponse stream(Result.Permissions result) {
+        long bytes = result.permissions().stream().mapToLong(each -> ELEMENT_OVERHEAD_BYTES + each.key().length + each.rangeEnd().length).sum();
+        return streamer.inMemory(
+                result.revision(),
+                bytes,
+                () -> {
+                    var response = AuthRoleGetResponse.newBuilder().setHeader(responses.header(result.revision()));
+                    result.permissions().forEach(each -> response.addPerm(toProto(each)));
+                    return response.build().toByteString();
+                });
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.response;
 
+import com.google.protobuf.ByteString;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
@@ -130,6 +131,15 @@ class StreamedResponseTest {
                         .map(KeyValue::getKey)
                         .toList(),
                 leases.leaseTimeToLive(request).getKeysList());
+    }
+
+    @Test
+    void longListIsAccountedForUntilItIsClosed() {
+        ByteString bytes = ByteString.copyFrom(new byte[100_000]);
+        try (StreamedResponse response = streamer.inMemory(1, 300_000, () -> bytes)) {
+            assertEquals(bytes.size(), response.available());
+            assertEquals(bytes.size(), server.node.memory().responses().usedBytes());
+        }
     }
 
     @Test
