@@ -1,6 +1,5 @@
 package io.quorate.engine.node.lease;
 
-import io.quorate.engine.state.model.EtcdError;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 
@@ -11,6 +10,7 @@ import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.lease.LeaseInternalRequest;
 import io.quorate.api.proto.lease.LeaseInternalResponse;
+import io.quorate.engine.state.model.EtcdError;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

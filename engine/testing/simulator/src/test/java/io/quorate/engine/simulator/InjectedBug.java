@@ -132,9 +132,9 @@ enum InjectedBug {
             ""),
     PERMISSION_CHECKED_BY_PROPOSER_ONLY(
             "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
-            "            Result result = state.apply(command, request.caller(), position);\n",
-            "            Result result = state.apply(command,"
-                    + " proposal != null ? request.caller() : state.auth().root(), position);\n"),
+            "state.apply(command, request.caller(), position, inlineBytes)",
+            "state.apply(command, proposal != null ? request.caller() : state.auth().root(),"
+                    + " position, inlineBytes)"),
     JOINER_REJECTS_ITS_EARLIER_STATE(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",

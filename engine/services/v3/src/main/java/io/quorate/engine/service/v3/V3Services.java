@@ -150,11 +150,14 @@ public final class V3Services {
                         .bindService(),
                 StreamedResponse.allowIn(
                         new LeaseService(node, authenticator, responses, streamer).bindService()),
-                StreamedResponse.allowIn(new AuthService(
-                                node,
-                                authenticator,
-                                new Passwords(settings.bcryptCost()),
-                                responses, streamer).bindService()),
+                StreamedResponse.allowIn(
+                        new AuthService(
+                                        node,
+                                        authenticator,
+                                        new Passwords(settings.bcryptCost()),
+                                        responses,
+                                        streamer)
+                                .bindService()),
                 new LockService(lockQueue, responses).bindService(),
                 StreamedResponse.allowIn(
                         new ElectionService(node, lockQueue, responses, streamer).bindService()));

@@ -172,7 +172,10 @@ public final class ResponseStreamer {
             ByteString bytes = encode.get();
             lists.forceAcquire(bytes.size());
             return new StreamedResponse(
-                    revision, new Encoding().add(bytes), buffers, () -> lists.release(bytes.size()));
+                    revision,
+                    new Encoding().add(bytes),
+                    buffers,
+                    () -> lists.release(bytes.size()));
         } finally {
             lists.release(heapBytes);
         }

@@ -1,8 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.MessageLite;
+
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.AuthDisableRequest;
@@ -46,6 +45,8 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
@@ -74,7 +75,11 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     private final ResponseStreamer streamer;
 
     public AuthService(
-            Node node, AuthInterceptor authenticator, Passwords passwords, Responses responses, ResponseStreamer streamer) {
+            Node node,
+            AuthInterceptor authenticator,
+            Passwords passwords,
+            Responses responses,
+            ResponseStreamer streamer) {
         this.node = node;
         this.authenticator = authenticator;
         this.passwords = passwords;
@@ -179,10 +184,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 () -> {
                     var userRoles =
                             (Result.Names) propose(new AuthCommand.UserGet(request.getName()));
-                    return stream(userRoles, header -> AuthUserGetResponse.newBuilder()
-                            .setHeader(header)
-                            .addAllRoles(userRoles.names())
-                            .build());
+                    return stream(
+                            userRoles,
+                            header ->
+                                    AuthUserGetResponse.newBuilder()
+                                            .setHeader(header)
+                                            .addAllRoles(userRoles.names())
+                                            .build());
                 });
     }
 
@@ -194,10 +202,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 observer,
                 () -> {
                     var users = (Result.Names) propose(new AuthCommand.UserList());
-                    return stream(users, header -> AuthUserListResponse.newBuilder()
-                            .setHeader(header)
-                            .addAllUsers(users.names())
-                            .build());
+                    return stream(
+                            users,
+                            header ->
+                                    AuthUserListResponse.newBuilder()
+                                            .setHeader(header)
+                                            .addAllUsers(users.names())
+                                            .build());
                 });
     }
 
@@ -278,10 +289,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 observer,
                 () -> {
                     var roles = (Result.Names) propose(new AuthCommand.RoleList());
-                    return stream(roles, header -> AuthRoleListResponse.newBuilder()
-                            .setHeader(header)
-                            .addAllRoles(roles.names())
-                            .build());
+                    return stream(
+                            roles,
+                            header ->
+                                    AuthRoleListResponse.newBuilder()
+                                            .setHeader(header)
+                                            .addAllRoles(roles.names())
+                                            .build());
                 });
     }
 
@@ -351,20 +365,31 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         return node.propose(command, authenticator.linearizableCaller()).join();
     }
 
-    private StreamedResponse stream(Result.Names result, Function<ResponseHeader, MessageLite> toMessage) {
+    private StreamedResponse stream(
+            Result.Names result, Function<ResponseHeader, MessageLite> toMessage) {
         // UTF-8 needs at most three bytes per char.
-        long bytes = result.names().stream().mapToLong(name -> ELEMENT_OVERHEAD_BYTES + 3L * name.length()).sum();
+        long bytes =
+                result.names().stream()
+                        .mapToLong(name -> ELEMENT_OVERHEAD_BYTES + 3L * name.length())
+                        .sum();
         ResponseHeader header = responses.header(result.revision());
-        return streamer.inMemory(result.revision(), bytes, () -> toMessage.apply(header).toByteString());
+        return streamer.inMemory(
+                result.revision(), bytes, () -> toMessage.apply(header).toByteString());
     }
 
     private StreamedResponse stream(Result.Permissions result) {
-        long bytes = result.permissions().stream().mapToLong(each -> ELEMENT_OVERHEAD_BYTES + each.key().length + each.rangeEnd().length).sum();
+        long bytes =
+                result.permissions().stream()
+                        .mapToLong(each ->
+                                ELEMENT_OVERHEAD_BYTES + each.key().length + each.rangeEnd().length)
+                        .sum();
         return streamer.inMemory(
                 result.revision(),
                 bytes,
                 () -> {
-                    var response = AuthRoleGetResponse.newBuilder().setHeader(responses.header(result.revision()));
+                    var response =
+                            AuthRoleGetResponse.newBuilder()
+                                    .setHeader(responses.header(result.revision()));
                     result.permissions().forEach(each -> response.addPerm(toProto(each)));
                     return response.build().toByteString();
                 });

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.response;
 
-import com.google.protobuf.ByteString;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
@@ -10,6 +9,8 @@ import static io.quorate.engine.service.v3.TestRequests.put;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
 import io.quorate.api.proto.DeleteRangeRequest;
