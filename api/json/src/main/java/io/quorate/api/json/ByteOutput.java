@@ -103,4 +103,11 @@ final class ByteOutput {
     byte[] toByteArray() {
         return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }
+
+    /** Returns the content and empties the buffer. */
+    byte[] take() {
+        byte[] content = Arrays.copyOf(bytes, length);
+        length = 0;
+        return content;
+    }
 }

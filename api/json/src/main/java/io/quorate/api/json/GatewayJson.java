@@ -1,5 +1,9 @@
 package io.quorate.api.json;
 
+import java.util.function.Consumer;
+import java.io.InputStream;
+import java.io.IOException;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 
 /**
@@ -13,6 +17,9 @@ import com.google.protobuf.Descriptors.Descriptor;
  * <p>Thread-safe.
  */
 public final class GatewayJson {
+    /** The size at which a streamed message is split. A chunk may be a few kilobytes larger. */
+    public static final int CHUNK_BYTES = 32 << 10;
+
     private final MessageSchema schema;
 
     private GatewayJson(MessageSchema schema) {
@@ -52,8 +59,30 @@ public final class GatewayJson {
         int estimatedBytes = prefix.length + suffix.length + serializedMessage.length * 3 / 2 + 160;
         ByteOutput json = new ByteOutput(estimatedBytes);
         json.put(prefix);
-        new GatewayJsonWriter(serializedMessage, json).write(schema);
+        try {
+            new GatewayJsonWriter(CodedInputStream.newInstance(serializedMessage), json, null).write(schema);
+        } catch (IOException e) {
+            throw new IllegalArgumentException("invalid protobuf message", e);
+        }
         json.put(suffix);
         return json.toByteArray();
+    }
+
+    /**
+     * Like {@link #write(byte[], byte[], byte[])}, for a message of any size, in constant memory.
+     *
+     * @param serializedMessage read to its end, but not closed; at most 2 GiB
+     * @param chunks receives the output as it is produced, except for the last chunk
+     * @return the last chunk, which is never empty
+     * @throws IOException if the stream fails or ends within a field
+     */
+    public byte[] write(
+            InputStream serializedMessage, byte[] prefix, byte[] suffix, Consumer<byte[]> chunks)
+            throws IOException {
+        ByteOutput json = new ByteOutput(CHUNK_BYTES + GatewayJsonWriter.MAX_SLICE_JSON_BYTES);
+        json.put(prefix);
+        new GatewayJsonWriter(CodedInputStream.newInstance(serializedMessage), json, chunks).write(schema);
+        json.put(suffix);
+        return json.take();
     }
 }

@@ -26,6 +26,9 @@ final class GatewayJsonParser {
     /** Enough for the digits of a 64-bit integer, also in exponent notation. */
     private static final int MAX_NUMBER_CHARS = 64;
 
+    /** Error messages quote at most this much of a token. */
+    private static final int MAX_QUOTED_BYTES = 4 << 10;
+
     private static final Pattern NUMBER =
             Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]{1,3})?");
 
@@ -406,7 +409,8 @@ final class GatewayJsonParser {
     private String tokenText(int start) {
         boolean bracket = input[start] == '{' || input[start] == '[';
         int end = bracket ? start + 1 : tokenEnd(start);
-        return new String(input, start, end - start, StandardCharsets.UTF_8);
+        int length = Math.min(end - start, MAX_QUOTED_BYTES);
+        return new String(input, start, length, StandardCharsets.UTF_8) + (start + length < end ? "..." : "");
     }
 
     private JsonException unexpectedToken() {

@@ -1,6 +1,10 @@
 package io.quorate.api.json;
 
-import java.nio.ByteBuffer;
+import java.io.EOFException;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.io.IOException;
+import com.google.protobuf.CodedInputStream;
 import java.util.Base64;
 import java.util.Optional;
 
@@ -13,30 +17,37 @@ final class GatewayJsonWriter {
     private static final byte[] FALSE = {'f', 'a', 'l', 's', 'e'};
     private static final String HEX_DIGITS = "0123456789abcdef";
     private static final int WIRE_TYPE_BITS = 3;
-    private static final int LENGTH_DELIMITED = 2;
+    /** Long fields are read in slices of this size. A multiple of 3, so base64 needs no padding. */
+    private static final int SLICE_BYTES = 3 << 10;
 
-    private final byte[] input;
+    /** The JSON of a slice of bytes, with room for the adjacent field names. */
+    static final int MAX_SLICE_JSON_BYTES = 2 * SLICE_BYTES;
+
+    private final CodedInputStream input;
     private final ByteOutput json;
-    private int position;
+    private final @Nullable Consumer<byte[]> chunks;
 
-    GatewayJsonWriter(byte[] input, ByteOutput json) {
+    /**
+     * Creates a writer.
+     *
+     * @param chunks receives the content of {@code json} whenever it fills a chunk; null to
+     *     accumulate all output
+     */
+    GatewayJsonWriter(CodedInputStream input, ByteOutput json, @Nullable Consumer<byte[]> chunks) {
         this.input = input;
         this.json = json;
+        this.chunks = chunks;
     }
 
-    /** Writes the entire message as a JSON object. */
-    void write(MessageSchema schema) {
-        writeMessage(schema, input.length);
-    }
-
-    private void writeMessage(MessageSchema schema, int end) {
+    /** Writes the input, up to its current limit, as a JSON object. */
+    void write(MessageSchema schema) throws IOException {
         json.put('{');
         boolean first = true;
-        while (position < end) {
-            int tag = (int) readVarint();
+        for (int tag = input.readTag(); tag != 0; ) {
             MessageSchema.Field field = schema.field(tag >>> WIRE_TYPE_BITS);
             if (field == null) {
-                skipField(tag);
+                input.skipField(tag);
+                tag = input.readTag();
                 continue;
             }
             if (!first) {
@@ -45,39 +56,48 @@ final class GatewayJsonWriter {
             first = false;
             json.put(field.jsonKeyPrefix);
             if (field.repeated) {
-                writeRepeated(field, tag, end);
+                tag = writeRepeated(field, tag);
             } else {
                 writeValue(field);
+                tag = input.readTag();
             }
         }
+        if (input.getBytesUntilLimit() > 0) throw new EOFException("truncated protobuf message");
         json.put('}');
     }
 
-    /** Handles both encodings of a repeated field: one tag per element, or packed. */
-    private void writeRepeated(MessageSchema.Field field, int tag, int end) {
+    /**
+     * Handles both encodings of a repeated field: one tag per element, or packed.
+     *
+     * @return the tag that follows the field
+     */
+    private int writeRepeated(MessageSchema.Field field, int tag) throws IOException {
         json.put('[');
+        int nextTag;
         if (tag == field.tag) {
             writeValue(field);
-            while (position < end && input[position] == (byte) tag) {
-                position++;
+            while ((nextTag = input.readTag()) == tag) {
                 json.put(',');
                 writeValue(field);
             }
         } else {
-            int packedLength = (int) readVarint();
-            int packedEnd = position + packedLength;
-            while (position < packedEnd) {
+            int outerLimit = input.pushLimit(input.readRawVarint32());
+            while (!input.isAtEnd()) {
                 writeValue(field);
-                if (position < packedEnd) {
+                if (!input.isAtEnd()) {
                     json.put(',');
                 }
             }
+            input.popLimit(outerLimit);
+            nextTag = input.readTag();
         }
         json.put(']');
+        return nextTag;
     }
 
-    private void writeValue(MessageSchema.Field field) {
-        long valueOrLength = readVarint();
+    private void writeValue(MessageSchema.Field field) throws IOException {
+        emitFullChunk();
+        long valueOrLength = input.readRawVarint64();
         switch (field.kind) {
             case INT32 -> json.putDecimal(valueOrLength);
             case UINT32 -> json.putUnsignedDecimal(valueOrLength);
@@ -100,32 +120,41 @@ final class GatewayJsonWriter {
                     json.putDecimal(valueOrLength);
                 }
             }
-            case STRING -> writeString(position + (int) valueOrLength);
-            case BYTES -> {
-                json.put('"');
-                ByteBuffer bytes = ByteBuffer.wrap(input, position, (int) valueOrLength);
-                ByteBuffer encoded = Base64.getEncoder().encode(bytes);
-                json.put(encoded.array(), 0, encoded.limit());
-                json.put('"');
-                position += (int) valueOrLength;
+            case STRING, BYTES -> writeQuoted(field.kind, (int) valueOrLength);
+            case MESSAGE -> {
+                int outerLimit = input.pushLimit((int) valueOrLength);
+                write(field.messageSchema());
+                input.popLimit(outerLimit);
             }
-            case MESSAGE -> writeMessage(field.messageSchema(), position + (int) valueOrLength);
         }
     }
 
-    private void writeString(int end) {
+    private void writeQuoted(MessageSchema.Kind kind, int length) throws IOException {
         json.put('"');
-        int from = position;
-        for (; position < end; position++) {
-            byte c = input[position];
+        for (int remaining = length; remaining > 0; remaining -= SLICE_BYTES) {
+            byte[] slice = input.readRawBytes(Math.min(remaining, SLICE_BYTES));
+            if (kind == MessageSchema.Kind.BYTES) {
+                json.put(Base64.getEncoder().encode(slice));
+            } else {
+                writeEscaped(slice);
+            }
+            emitFullChunk();
+        }
+        json.put('"');
+    }
+
+    private void emitFullChunk() {
+        if (chunks != null && json.length() >= GatewayJson.CHUNK_BYTES) chunks.accept(json.take());
+    }
+
+    private void writeEscaped(byte[] utf8) {
+        for (byte c : utf8) {
             if (c == '"' || c == '\\' || c >= 0 && c < ' ') {
-                json.put(input, from, position);
                 writeEscape(c);
-                from = position + 1;
+            } else {
+                json.put(c);
             }
         }
-        json.put(input, from, end);
-        json.put('"');
     }
 
     private void writeEscape(byte c) {
@@ -144,29 +173,6 @@ final class GatewayJsonWriter {
                 json.put(HEX_DIGITS.charAt(c >> 4));
                 json.put(HEX_DIGITS.charAt(c & 15));
             }
-        }
-    }
-
-    private long readVarint() {
-        byte first = input[position++];
-        if (first >= 0) {
-            return first;
-        }
-        long value = first & 0x7f;
-        for (int shift = 7; ; shift += 7) {
-            byte next = input[position++];
-            value |= (long) (next & 0x7f) << shift;
-            if (next >= 0) {
-                return value;
-            }
-        }
-    }
-
-    /** Skips an unknown field. The API uses only the varint and length-delimited wire types. */
-    private void skipField(int tag) {
-        long valueOrLength = readVarint();
-        if ((tag & 7) == LENGTH_DELIMITED) {
-            position += (int) valueOrLength;
         }
     }
 }

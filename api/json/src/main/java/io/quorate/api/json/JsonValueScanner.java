@@ -119,6 +119,18 @@ public final class JsonValueScanner {
         limit += length;
     }
 
+    /**
+     * Shrinks the buffer to the bytes that have not been consumed. Call it only after {@link #next}
+     * has returned false.
+     */
+    public void trim() {
+        buffer = Arrays.copyOfRange(buffer, valueStart, limit);
+        position -= valueStart;
+        limit -= valueStart;
+        valueStart = 0;
+        if (depth == 0) openBrackets = new byte[INITIAL_STACK_CAPACITY];
+    }
+
     /** Signals the end of the body. */
     public void endOfInput() {
         inputEnded = true;

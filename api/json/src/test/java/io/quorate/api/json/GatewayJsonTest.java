@@ -1,5 +1,11 @@
 package io.quorate.api.json;
 
+import io.quorate.api.proto.RangeResponse;
+import java.util.Arrays;
+import java.util.Base64;
+import java.io.IOException;
+import java.io.ByteArrayOutputStream;
+import java.io.ByteArrayInputStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -297,5 +303,50 @@ final class GatewayJsonTest {
             text.append(Character.isSurrogate((char) c) ? '\u20ac' : (char) c);
         }
         return text.toString();
+    }
+
+    private static String toStreamedJson(Descriptor type, byte[] serialized) throws IOException {
+        var json = new ByteArrayOutputStream();
+        byte[] lastChunk =
+                GatewayJson.of(type).write(new ByteArrayInputStream(serialized), new byte[0], new byte[0], chunk -> {
+                    assertTrue(chunk.length < 2 * GatewayJson.CHUNK_BYTES);
+                    json.writeBytes(chunk);
+                });
+        assertTrue(lastChunk.length < 2 * GatewayJson.CHUNK_BYTES);
+        json.writeBytes(lastChunk);
+        return json.toString(StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void largeValuesAndLongListsAreStreamedInBoundedChunks() throws IOException {
+        byte[] value = new byte[200_000];
+        new Random(1).nextBytes(value);
+        var response = RangeResponse.newBuilder().setCount(3);
+        response.addKvsBuilder().setValue(ByteString.copyFrom(value));
+        for (int i = 0; i < 50_000; i++) response.addKvsBuilder();
+
+        assertEquals(
+                "{\"kvs\":[{\"value\":\"%s\"}%s],\"count\":\"3\"}"
+                        .formatted(Base64.getEncoder().encodeToString(value), ",{}".repeat(50_000)),
+                toStreamedJson(RangeResponse.getDescriptor(), response.build().toByteArray()));
+    }
+
+    @Test
+    void longStringIsEscapedAcrossChunks() throws IOException {
+        Member member = Member.newBuilder().setName("\u20ac\u0001\"".repeat(30_000)).build();
+
+        assertEquals(
+                "{\"name\":\"" + "\u20ac\\u0001\\\"".repeat(30_000) + "\"}",
+                toStreamedJson(Member.getDescriptor(), member.toByteArray()));
+    }
+
+    @Test
+    void streamThatEndsWithinANestedMessageFails() {
+        byte[] serialized = PutResponse.newBuilder().setHeader(HEADER).build().toByteArray();
+
+        for (int length = 1; length < serialized.length; length++) {
+            byte[] truncated = Arrays.copyOf(serialized, length);
+            assertThrows(IOException.class, () -> toStreamedJson(PutResponse.getDescriptor(), truncated));
+        }
     }
 }

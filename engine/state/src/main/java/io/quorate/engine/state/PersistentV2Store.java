@@ -31,19 +31,21 @@ final class PersistentV2Store {
      */
     void reloadFrom(ReadView view) {
         try {
-            V2StoreLoader loader = new V2StoreLoader();
-            for (V2RecordSink.Table table : V2RecordSink.Table.values()) {
-                try (Cursor cursor = view.cursor(keyspace(table), null, null, false)) {
-                    while (cursor.next()) loader.add(table, cursor.key(), cursor.value());
-                }
-            }
-            store.replace(loader);
+            store.reload(loader -> addRecords(view, loader));
         } catch (IllegalArgumentException e) {
             throw new StorageException.CorruptionException(
                     "the v2 store is corrupt ("
                             + e.getMessage()
                             + "); restore this member from a snapshot or from its peers",
                     e);
+        }
+    }
+
+    private static void addRecords(ReadView view, V2StoreLoader loader) {
+        for (V2RecordSink.Table table : V2RecordSink.Table.values()) {
+            try (Cursor cursor = view.cursor(keyspace(table), null, null, false)) {
+                while (cursor.next()) loader.add(table, cursor.key(), cursor.value());
+            }
         }
     }
 

@@ -1,5 +1,9 @@
 package io.quorate.engine.v2store;
 
+import java.util.Map;
+import java.util.Iterator;
+import java.util.Deque;
+import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 import java.util.function.BiConsumer;
@@ -52,6 +56,27 @@ public final class ChildMap {
             visitor.accept(name, node);
             right.forEach(visitor);
         }
+    }
+
+    /** Returns the children in order of their names. */
+    Iterator<Map.Entry<String, V2Node>> iterator() {
+        return new Iterator<>() {
+            private final Deque<ChildMap> ancestors = new ArrayDeque<>(height);
+            private ChildMap unvisited = ChildMap.this;
+
+            @Override
+            public boolean hasNext() {
+                return unvisited != EMPTY || !ancestors.isEmpty();
+            }
+
+            @Override
+            public Map.Entry<String, V2Node> next() {
+                for (; unvisited != EMPTY; unvisited = unvisited.left) ancestors.push(unvisited);
+                ChildMap current = ancestors.pop();
+                unvisited = current.right;
+                return Map.entry(current.name, current.node);
+            }
+        };
     }
 
     /** Returns a map in which a child has been added or replaced. */

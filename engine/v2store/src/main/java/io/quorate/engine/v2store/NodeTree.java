@@ -2,10 +2,8 @@ package io.quorate.engine.v2store;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,6 +20,8 @@ final class NodeTree {
 
     private V2Node.Directory root = new V2Node.Directory(ChildMap.EMPTY, 0, 0, 0);
     private long hash;
+    private long addedBytes;
+    private long removedBytes;
 
     /** The nodes that have a TTL, ordered by expiry time. */
     private final TreeSet<Expiry> expiries = new TreeSet<>(EARLIEST_FIRST);
@@ -44,6 +44,16 @@ final class NodeTree {
     /** Returns the sum of the hashes of all nodes. */
     long hash() {
         return hash;
+    }
+
+    /** Returns the size of all nodes; see {@link HeapSize#ofTreeNode}. */
+    long memoryBytes() {
+        return addedBytes - removedBytes;
+    }
+
+    /** Returns the total size of all nodes that have been replaced or removed. */
+    long removedBytes() {
+        return removedBytes;
     }
 
     /** Returns the earliest expiry time, or {@link Long#MAX_VALUE} if no node has a TTL. */
@@ -147,6 +157,7 @@ final class NodeTree {
         byte[] key = V2RecordCodec.key(path);
         byte[] record = V2RecordCodec.encode(path, node);
         hash += V2RecordCodec.hash(key, record);
+        addedBytes += HeapSize.ofTreeNode(path, node, key);
         if (node.expires() != 0) {
             expiries.add(new Expiry(node.expires(), path));
         }
@@ -154,26 +165,19 @@ final class NodeTree {
     }
 
     private void unregister(String path, V2Node node) {
-        hash -= V2RecordCodec.hash(V2RecordCodec.key(path), V2RecordCodec.encode(path, node));
+        byte[] key = V2RecordCodec.key(path);
+        hash -= V2RecordCodec.hash(key, V2RecordCodec.encode(path, node));
+        removedBytes += HeapSize.ofTreeNode(path, node, key);
         if (node.expires() != 0) {
             expiries.remove(new Expiry(node.expires(), path));
         }
     }
 
-    /** Visits a node and all its descendants, without recursion. */
+    /** Visits a node and all its descendants, each without its children. */
     static void walk(String path, V2Node node, BiConsumer<String, V2Node> visitor) {
-        record Visit(String path, V2Node node) {}
-        Deque<Visit> stack = new ArrayDeque<>();
-        stack.push(new Visit(path, node));
-        while (!stack.isEmpty()) {
-            Visit visit = stack.pop();
-            visitor.accept(visit.path, visit.node);
-            if (visit.node instanceof V2Node.Directory directory) {
-                directory
-                        .children()
-                        .forEach((name, child) ->
-                                stack.push(new Visit(V2Path.child(visit.path, name), child)));
-            }
-        }
+        var cursor = new V2Cursor(path, node);
+        do {
+            visitor.accept(cursor.path(), cursor.node());
+        } while (cursor.next(true));
     }
 }

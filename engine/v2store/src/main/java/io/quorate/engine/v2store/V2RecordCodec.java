@@ -111,7 +111,7 @@ final class V2RecordCodec {
 
     static byte[] key(long index) {
         return ByteBuffer.allocate(Short.BYTES)
-                .putShort((short) Long.remainderUnsigned(index, V2WatchHub.HISTORY_SIZE))
+                .putShort((short) V2History.slot(index))
                 .array();
     }
 

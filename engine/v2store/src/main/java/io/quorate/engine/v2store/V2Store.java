@@ -1,5 +1,6 @@
 package io.quorate.engine.v2store;
 
+import java.util.function.Consumer;
 import io.quorate.engine.v2store.V2Result.Expired;
 import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Lookup;
@@ -38,14 +39,29 @@ public final class V2Store {
      */
     private static final long MIN_EXPIRY_NANOS = 946_684_800_000_000_000L;
 
+    /**
+     * The longest value that an error quotes in full. Otherwise each small command in a batch could
+     * allocate a copy of a large value.
+     */
+    private static final int MAX_QUOTED_VALUE_CHARS = 4 << 10;
+
     private final V2WatchHub watchHub = new V2WatchHub();
+    private final OpenCursors cursors = new OpenCursors();
     private final V2Statistics statistics = new V2Statistics();
     private NodeTree nodes = new NodeTree();
     private volatile Snapshot snapshot;
+    private volatile long historyRecordBytes;
     private volatile long nextExpiry = Long.MAX_VALUE;
 
-    /** The state that reads use. */
-    private record Snapshot(V2Node.Directory root, long index) {}
+    /** The value of {@link NodeTree#removedBytes} at the last event. */
+    private long removedBytes;
+
+    /**
+     * The state that reads use.
+     *
+     * @param root null while the store is being reloaded
+     */
+    private record Snapshot(V2Node.@Nullable Directory root, long index, long memoryBytes) {}
 
     /** Creates an empty store. */
     public V2Store() {
@@ -70,11 +86,45 @@ public final class V2Store {
     public void replace(V2StoreLoader loader) {
         V2StoreLoader.LoadedState loaded = loader.load();
         synchronized (watchHub) {
+            cursors.revokeAll();
             nodes = loaded.nodes();
-            snapshot = new Snapshot(nodes.root(), loaded.index());
-            nextExpiry = nodes.nextExpiry();
-            watchHub.replace(loaded.index(), loaded.eventRecords());
+            removedBytes = nodes.removedBytes();
+            historyRecordBytes = loaded.history().storedBytes();
+            updateSnapshot(loaded.history());
+            watchHub.replace(loaded.history());
         }
+    }
+
+    /**
+     * Like {@link #replace}, but releases the current nodes first, so that the old and the new tree
+     * are never in memory together. Reads block until it returns.
+     *
+     * @param source adds the records to a loader. If it throws, or the records are inconsistent,
+     *     reads fail until the store is replaced
+     */
+    public void reload(Consumer<V2StoreLoader> source) {
+        synchronized (watchHub) {
+            cursors.revokeAll();
+            nodes = new NodeTree();
+            snapshot = new Snapshot(null, index(), memoryBytes());
+            var loader = new V2StoreLoader();
+            source.accept(loader);
+            replace(loader);
+        }
+    }
+
+    private void updateSnapshot(V2History history) {
+        long bytes = nodes.memoryBytes() + history.memoryBytes();
+        snapshot = new Snapshot(nodes.root(), history.lastIndex(), bytes);
+        nextExpiry = nodes.nextExpiry();
+    }
+
+    /**
+     * Returns the heap that the nodes and the event history retain, in bytes, including room for
+     * deleting all nodes in one command. It depends only on the content. Takes constant time.
+     */
+    public long memoryBytes() {
+        return snapshot.memoryBytes;
     }
 
     /** Returns the index of the last event, or 0 if there has been none. */
@@ -112,8 +162,28 @@ public final class V2Store {
         return lookup(V2Path.clean(path));
     }
 
+    /**
+     * Opens a cursor for a reader that may block, and must therefore not keep the result of {@link
+     * #get}. The store revokes the cursor if it retains too many deleted or replaced nodes.
+     *
+     * @return a cursor that the caller must close; empty if the node does not exist
+     */
+    public Optional<V2Cursor> openCursor(String path) {
+        synchronized (watchHub) {
+            return peek(path) instanceof Found found
+                    ? Optional.of(cursors.open(found))
+                    : Optional.empty();
+        }
+    }
+
     private Lookup lookup(String path) {
         Snapshot current = snapshot;
+        if (current.root == null) {
+            synchronized (watchHub) { // Waits for the reload.
+                current = snapshot;
+            }
+        }
+        if (current.root == null) throw new IllegalStateException("the v2 store failed to load");
         return lookup(current.root, path, current.index);
     }
 
@@ -160,19 +230,19 @@ public final class V2Store {
      * Recomputes the hash of all nodes from memory, in linear time. Equal stores have equal hashes.
      */
     public V2StoreHash hash() {
-        Snapshot current = snapshot;
+        Found root = (Found) lookup(V2Path.ROOT);
         long[] sum = {0};
         NodeTree.walk(
                 V2Path.ROOT,
-                current.root,
+                root.node(),
                 (path, node) -> {
-                    if (node != current.root) {
+                    if (!path.equals(V2Path.ROOT)) {
                         sum[0] +=
                                 V2RecordCodec.hash(
                                         V2RecordCodec.key(path), V2RecordCodec.encode(path, node));
                     }
                 });
-        return new V2StoreHash(current.index, sum[0]);
+        return new V2StoreHash(root.index(), sum[0]);
     }
 
     /**
@@ -180,7 +250,9 @@ public final class V2Store {
      * event is not in the history.
      */
     public OptionalLong hash(long index) {
-        return watchHub.nodesHashAt(index);
+        synchronized (watchHub) {
+            return watchHub.history().nodesHashAt(index);
+        }
     }
 
     /**
@@ -190,6 +262,24 @@ public final class V2Store {
      * @param sink receives the records to persist
      */
     public V2Result apply(V2Command command, V2RecordSink sink) {
+        V2Result result = execute(command, sink);
+        storeHistory(sink);
+        return result;
+    }
+
+    /** Runs after a command, so that a mass expiry does not store events that it evicts itself. */
+    private void storeHistory(V2RecordSink sink) {
+        V2History history = watchHub.history();
+        history.store(sink);
+        historyRecordBytes = history.storedBytes();
+    }
+
+    /** Returns the total length of the stored event records, which clients cannot delete. */
+    public long historyRecordBytes() {
+        return historyRecordBytes;
+    }
+
+    private V2Result execute(V2Command command, V2RecordSink sink) {
         return switch (command) {
             case V2Command.Set set -> recordStatistics(V2Statistics.Operation.SET, set(set, sink));
             case V2Command.Create create ->
@@ -216,9 +306,8 @@ public final class V2Store {
     /** Consumes an index for a change to the cluster; see {@link Action#CLUSTER}. */
     public void recordClusterChange(V2RecordSink sink) {
         publish(
-                new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1),
-                null,
-                sink);
+                new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1), null);
+        storeHistory(sink);
     }
 
     /**
@@ -227,7 +316,8 @@ public final class V2Store {
      */
     public void exportWithNewIndex(V2RecordSink sink) {
         exportNodes(sink);
-        recordClusterChange(sink);
+        recordClusterChange(V2RecordSink.DISCARD);
+        watchHub.history().write(index(), sink);
     }
 
     /**
@@ -258,9 +348,7 @@ public final class V2Store {
      */
     public void resetIfEmpty(V2RecordSink sink) {
         if (index() == 0 || nodes.hash() != new NodeTree().hash()) return;
-        for (long slot = Math.min(index(), V2WatchHub.HISTORY_SIZE); slot > 0; slot--) {
-            sink.delete(V2RecordSink.Table.EVENTS, V2RecordCodec.key(slot));
-        }
+        watchHub.history().deleteStored(sink);
         replace(new V2StoreLoader());
     }
 
@@ -391,7 +479,7 @@ public final class V2Store {
         }
         String causes = "";
         if (!precondition.value().isEmpty() && !precondition.value().equals(file.value())) {
-            causes = "[" + precondition.value() + " != " + file.value() + "]";
+            causes = "[" + abbreviate(precondition.value()) + " != " + abbreviate(file.value()) + "]";
         }
         if (precondition.index() != 0 && precondition.index() != file.modifiedIndex()) {
             causes += causes.isEmpty() ? "" : " ";
@@ -403,6 +491,12 @@ public final class V2Store {
                             + "]";
         }
         return causes.isEmpty() ? found : reject(V2StoreError.COMPARE_FAILED, causes);
+    }
+
+    private static String abbreviate(String value) {
+        if (value.length() <= MAX_QUOTED_VALUE_CHARS) return value;
+        boolean splitsPair = Character.isLowSurrogate(value.charAt(MAX_QUOTED_VALUE_CHARS));
+        return value.substring(0, MAX_QUOTED_VALUE_CHARS - (splitsPair ? 1 : 0)) + "...";
     }
 
     private V2Result delete(V2Command.Delete delete, V2RecordSink sink) {
@@ -475,8 +569,7 @@ public final class V2Store {
                         silent,
                         time,
                         index),
-                null,
-                sink);
+                null);
     }
 
     private V2StoreEvent removeAndPublish(
@@ -485,20 +578,18 @@ public final class V2Store {
         V2StoreEvent event =
                 new V2StoreEvent(
                         action, path, null, node.withoutChildren(), false, time, index() + 1);
-        return publish(event, node, sink);
+        return publish(event, node);
     }
 
-    private V2StoreEvent publish(
-            V2StoreEvent event, @Nullable V2Node removedNode, V2RecordSink sink) {
-        sink.put(
-                V2RecordSink.Table.EVENTS,
-                V2RecordCodec.key(event.index()),
-                V2RecordCodec.encode(event, nodes.hash()));
+    private V2StoreEvent publish(V2StoreEvent event, @Nullable V2Node removedNode) {
         synchronized (watchHub) {
-            snapshot = new Snapshot(nodes.root(), event.index());
-            nextExpiry = nodes.nextExpiry();
-            watchHub.add(event, nodes.hash(), removedNode);
+            // A watcher may read as soon as it is notified, so the snapshot comes first.
+            watchHub.record(event, nodes.hash());
+            updateSnapshot(watchHub.history());
+            watchHub.notifyWatchers(event, removedNode);
+            cursors.onEvent(event, nodes.removedBytes() - removedBytes, nodes.memoryBytes());
         }
+        removedBytes = nodes.removedBytes();
         return event;
     }
 

@@ -55,4 +55,9 @@ public record V2StoreEvent(
     public boolean isCreation() {
         return action == Action.CREATE || action == Action.SET && previous == null;
     }
+
+    /** Returns the heap that this event retains, in bytes. Linear in the size of its values. */
+    public long memoryBytes() {
+        return HeapSize.of(this);
+    }
 }

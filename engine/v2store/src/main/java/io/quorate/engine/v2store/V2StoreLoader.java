@@ -1,12 +1,15 @@
 package io.quorate.engine.v2store;
 
+import java.util.Objects;
+import io.quorate.engine.v2store.V2RecordCodec.EventRecord;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 
 /**
  * Builds a v2 store from its records, which may be added in any order. An instance is used for one
- * store, and is not thread-safe.
+ * store, and is not thread-safe. It needs no more memory than the store that it builds.
  *
  * <p>All methods throw {@link IllegalArgumentException} for malformed records.
  */
@@ -15,21 +18,50 @@ public final class V2StoreLoader {
     static final String INDEX_MARKER_PATH = "/0/index";
 
     private final NodeTree nodes = new NodeTree();
-    private final List<V2RecordCodec.NodeRecord> nodeRecords = new ArrayList<>();
-    private final List<V2RecordCodec.EventRecord> eventRecords = new ArrayList<>();
+    /** The newest events that fit in the history, by index. */
+    private final NavigableMap<Long, EventRecord> events = new TreeMap<>();
+
+    private final int[] storedLengths = new int[V2History.MAX_EVENTS];
+    private long eventBytes;
     private long lastIndex;
 
     /** Adds a stored record. */
     public void add(V2RecordSink.Table table, byte[] key, byte[] record) {
         switch (table) {
-            case NODES -> nodeRecords.add(V2RecordCodec.decodeNode(key, record));
-            case EVENTS -> eventRecords.add(V2RecordCodec.decodeEvent(record));
+            case NODES -> {
+                V2RecordCodec.NodeRecord decoded = V2RecordCodec.decodeNode(key, record);
+                add(decoded.path(), decoded.node());
+            }
+            case EVENTS -> add(V2RecordCodec.decodeEvent(record), record.length);
         }
     }
 
     /** Adds a node that does not come from a stored record. Its children are not added. */
     public void add(String path, V2Node node) {
-        nodeRecords.add(new V2RecordCodec.NodeRecord(path, node.withoutChildren()));
+        // A directory already exists if one of its descendants was added first.
+        ChildMap children =
+                V2Store.lookup(nodes.root(), path, 0) instanceof V2Result.Found found
+                                && found.node() instanceof V2Node.Directory existing
+                        ? existing.children()
+                        : ChildMap.EMPTY;
+        if (node instanceof V2Node.Directory directory) {
+            nodes.put(path, directory.withChildren(children), 0, V2RecordSink.DISCARD);
+        } else if (children.isEmpty()) {
+            nodes.put(path, node, 0, V2RecordSink.DISCARD);
+        } else {
+            throw new IllegalArgumentException(path + " is a file with children");
+        }
+        setIndex(node.modifiedIndex());
+    }
+
+    /** Earlier releases stored a history of any size, so its oldest events may be discarded. */
+    private void add(EventRecord record, int length) {
+        storedLengths[V2History.slot(record.event().index())] = length;
+        events.put(record.event().index(), record);
+        eventBytes += record.event().memoryBytes();
+        while (eventBytes > V2History.MAX_BYTES && events.size() > 1) {
+            eventBytes -= Objects.requireNonNull(events.remove(events.firstKey())).event().memoryBytes();
+        }
     }
 
     /**
@@ -37,34 +69,31 @@ public final class V2StoreLoader {
      * node.
      */
     public void setIndex(long index) {
-        lastIndex = index;
+        lastIndex = Math.max(lastIndex, index);
     }
 
     /**
-     * Builds the tree. Takes about one second per million nodes.
+     * Returns the loaded content.
      *
      * @throws IllegalArgumentException if the nodes do not match the hash in the last event
      */
     LoadedState load() {
-        // Sorting by path puts each directory before its children.
-        nodeRecords.sort(Comparator.comparing(V2RecordCodec.NodeRecord::path));
-        long index = lastIndex;
-        for (V2RecordCodec.NodeRecord record : nodeRecords) {
-            nodes.put(record.path(), record.node(), 0, V2RecordSink.DISCARD);
-            index = Math.max(index, record.node().modifiedIndex());
+        if (events.isEmpty() || events.lastKey() < lastIndex) {
+            return new LoadedState(nodes, new V2History(lastIndex, List.of(), storedLengths));
         }
-        eventRecords.sort(Comparator.comparingLong(record -> record.event().index()));
-        if (eventRecords.isEmpty() || eventRecords.getLast().event().index() < index) {
-            return new LoadedState(nodes, index, List.of());
-        }
-        if (eventRecords.getLast().nodesHash() != nodes.hash()) {
+        if (events.sequencedValues().getLast().nodesHash() != nodes.hash()) {
             throw new IllegalArgumentException("the nodes do not match the hash in the last event");
         }
-        long lastEventIndex = eventRecords.getLast().event().index();
-        eventRecords.removeIf(record -> record.event().path().equals(INDEX_MARKER_PATH));
-        return new LoadedState(nodes, lastEventIndex, List.copyOf(eventRecords));
+        List<EventRecord> newestFirst = new ArrayList<>();
+        for (long index = events.lastKey(); ; index--) {
+            EventRecord record = events.get(index);
+            if (record == null || record.event().path().equals(INDEX_MARKER_PATH)) break;
+            newestFirst.add(record);
+        }
+        return new LoadedState(
+                nodes, new V2History(events.lastKey(), newestFirst.reversed(), storedLengths));
     }
 
     /** The loaded content of a store. */
-    record LoadedState(NodeTree nodes, long index, List<V2RecordCodec.EventRecord> eventRecords) {}
+    record LoadedState(NodeTree nodes, V2History history) {}
 }

@@ -1,19 +1,18 @@
 package io.quorate.engine.v2store;
 
+import java.util.HashSet;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The event history and the watchers of a v2 store. Each index has exactly one event, so the
- * history is a ring buffer addressed by index. All methods synchronize on this object. The store
+ * The event history and the watchers of a v2 store. All methods synchronize on this object. The store
  * holds the same monitor while it publishes an event and notifies watchers, so no watch can start
  * between the two steps.
  *
@@ -29,49 +28,44 @@ import java.util.function.Predicate;
  * </ul>
  */
 final class V2WatchHub {
-    /** Number of events in the history. */
-    static final int HISTORY_SIZE = 1000;
-
-    private final V2StoreEvent[] history = new V2StoreEvent[HISTORY_SIZE];
-    private final long[] nodesHashes = new long[HISTORY_SIZE];
-
     /**
-     * Index of the oldest event in the history, or {@code lastIndex + 1} if the history is empty.
+     * The queues of slow watchers are checked whenever this much has been evicted from the history.
+     * Together they retain at most twice as much.
      */
-    private long firstIndex = 1;
+    private static final long LAG_CHECK_BYTES = 4 << 20;
 
-    private long lastIndex;
+    private V2History history = new V2History();
+    private long evictedBytesAtLastCheck;
+    private long firstIndexAtLastCheck;
+
+    /** The watchers that have not been closed, including those that have ended. */
+    private final Set<V2Watcher> openWatchers = new HashSet<>();
 
     private final NavigableMap<String, Set<V2Watcher>> watchersByPath = new TreeMap<>();
     private int watcherCount;
 
-    /** Returns the index of the newest event. */
-    synchronized long lastIndex() {
-        return lastIndex;
+    /** Returns the history, which is guarded by this object's monitor. */
+    synchronized V2History history() {
+        return history;
     }
 
     /**
-     * Returns the hash of all nodes after the event at an index, if that event is in the history.
-     */
-    synchronized OptionalLong nodesHashAt(long index) {
-        return index < firstIndex || index > lastIndex
-                ? OptionalLong.empty()
-                : OptionalLong.of(nodesHashes[slot(index)]);
-    }
-
-    private static int slot(long index) {
-        return (int) Long.remainderUnsigned(index, HISTORY_SIZE);
-    }
-
-    /**
-     * Adds an event to the history and notifies the matching watchers.
+     * Adds an event to the history.
      *
      * @param hash the hash of all nodes after the event
+     */
+    synchronized void record(V2StoreEvent event, long hash) {
+        history.add(new V2RecordCodec.EventRecord(event, hash));
+        if (history.evictedBytes() - evictedBytesAtLastCheck >= LAG_CHECK_BYTES) endLaggingWatchers();
+    }
+
+    /**
+     * Queues an event for the matching watchers.
+     *
      * @param removedNode the deleted node with its descendants, or null if the event is not a
      *     deletion
      */
-    synchronized void add(V2StoreEvent event, long hash, @Nullable V2Node removedNode) {
-        addToHistory(event, hash);
+    synchronized void notifyWatchers(V2StoreEvent event, @Nullable V2Node removedNode) {
         if (watcherCount == 0 || event.silent() || event.action() == V2StoreEvent.Action.CLUSTER) {
             return;
         }
@@ -93,11 +87,13 @@ final class V2WatchHub {
         }
     }
 
-    private void addToHistory(V2StoreEvent event, long hash) {
-        lastIndex = event.index();
-        firstIndex = Math.max(firstIndex, lastIndex - HISTORY_SIZE + 1);
-        history[slot(lastIndex)] = event;
-        nodesHashes[slot(lastIndex)] = hash;
+    /** Ends the watchers that retain events evicted before the last check, and discards their queues. */
+    private void endLaggingWatchers() {
+        for (V2Watcher watcher : openWatchers) {
+            if (watcher.endIfLagging(firstIndexAtLastCheck)) unregister(watcher);
+        }
+        evictedBytesAtLastCheck = history.evictedBytes();
+        firstIndexAtLastCheck = history.firstIndex();
     }
 
     /** Notifies the watchers of nodes that were deleted with their directory. */
@@ -142,6 +138,8 @@ final class V2WatchHub {
      */
     synchronized V2WatchResult watch(
             String path, boolean recursive, boolean stream, long sinceIndex, Runnable listener) {
+        long firstIndex = history.firstIndex();
+        long lastIndex = history.lastIndex();
         long from = sinceIndex == 0 ? lastIndex + 1 : sinceIndex;
         if (Long.compareUnsigned(from, firstIndex) < 0) {
             return new V2Result.Rejection(
@@ -150,6 +148,7 @@ final class V2WatchHub {
                     lastIndex);
         }
         var watcher = new V2Watcher(this, path, recursive, stream, from, lastIndex, listener);
+        openWatchers.add(watcher);
         if (replay(watcher, from)) {
             watchersByPath.computeIfAbsent(path, key -> new LinkedHashSet<>(2)).add(watcher);
             watcherCount++;
@@ -162,8 +161,8 @@ final class V2WatchHub {
      * active.
      */
     private boolean replay(V2Watcher watcher, long from) {
-        for (long index = from; Long.compareUnsigned(index, lastIndex) <= 0; index++) {
-            V2StoreEvent event = history[slot(index)];
+        for (long index = from; Long.compareUnsigned(index, history.lastIndex()) <= 0; index++) {
+            V2StoreEvent event = history.get(index).event();
             if (!event.silent()
                     && matchesHistoryEvent(event, watcher)
                     && !watcher.offerFromHistory(event)) {
@@ -185,6 +184,11 @@ final class V2WatchHub {
     }
 
     synchronized void remove(V2Watcher watcher) {
+        openWatchers.remove(watcher);
+        unregister(watcher);
+    }
+
+    private void unregister(V2Watcher watcher) {
         Set<V2Watcher> pathWatchers = watchersByPath.get(watcher.path);
         if (pathWatchers != null && pathWatchers.remove(watcher)) {
             watcherCount--;
@@ -202,15 +206,11 @@ final class V2WatchHub {
     /**
      * Replaces the history after a snapshot install. Watchers receive the events that they missed,
      * or end if those are no longer in the history.
-     *
-     * @param index the index of the new store
-     * @param records the history of the new store, in index order
      */
-    synchronized void replace(long index, List<V2RecordCodec.EventRecord> records) {
-        long previousIndex = lastIndex;
-        lastIndex = index;
-        firstIndex = records.isEmpty() ? index + 1 : records.getFirst().event().index();
-        records.forEach(record -> addToHistory(record.event(), record.nodesHash()));
+    synchronized void replace(V2History newHistory) {
+        long previousIndex = history.lastIndex();
+        history = newHistory;
+        endLaggingWatchers();
         for (Set<V2Watcher> pathWatchers : List.copyOf(watchersByPath.values())) {
             for (V2Watcher watcher : new ArrayList<>(pathWatchers)) {
                 replayMissedEvents(watcher, previousIndex + 1);
@@ -223,11 +223,11 @@ final class V2WatchHub {
                 Long.compareUnsigned(watcher.sinceIndex, firstMissedIndex) > 0
                         ? watcher.sinceIndex
                         : firstMissedIndex;
-        if (Long.compareUnsigned(from, firstIndex) < 0) {
+        if (Long.compareUnsigned(from, history.firstIndex()) < 0) {
             watcher.end();
-            remove(watcher);
+            unregister(watcher);
         } else if (!replay(watcher, from)) {
-            remove(watcher);
+            unregister(watcher);
         }
     }
 

@@ -10,6 +10,7 @@ import java.util.Queue;
  * <pre>
  * active --a matching event-------------&gt; ended (a streaming watcher stays active)
  * active --more than 100 queued events--&gt; ended
+ * any    --lags far behind the history-&gt; ended, and its queue is discarded
  * active --events were missed-----------&gt; ended
  * any    --close------------------------&gt; unregistered
  * </pre>
@@ -19,6 +20,9 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
      * The queue limit. A streaming watcher is ended if its consumer falls further behind than this.
      */
     private static final int MAX_QUEUED_EVENTS = 100;
+
+    /** A queue of this size is kept however old its events are. */
+    private static final int NEGLIGIBLE_QUEUE_BYTES = 2 << 10;
 
     private final V2WatchHub hub;
     private final Runnable listener;
@@ -61,6 +65,15 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
         }
     }
 
+    /** Returns the {@link V2StoreEvent#memoryBytes} of the next queued event, or 0 if there is none. */
+    public long nextEventBytes() {
+        V2StoreEvent next;
+        synchronized (queue) {
+            next = queue.peek();
+        }
+        return next == null ? 0 : next.memoryBytes();
+    }
+
     /**
      * Returns whether no more events will be queued. Events that are already queued can still be
      * polled.
@@ -99,6 +112,30 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
             capacity++;
         }
         return offer(event);
+    }
+
+    /**
+     * Ends the watcher and discards its queue if that retains events before an index.
+     *
+     * @return whether the queue was discarded
+     */
+    boolean endIfLagging(long index) {
+        synchronized (queue) {
+            if (queue.isEmpty() || queue.element().index() >= index || isQueueNegligible()) return false;
+            queue.clear();
+            ended = true;
+        }
+        listener.run();
+        return true;
+    }
+
+    private boolean isQueueNegligible() {
+        long bytes = 0;
+        for (V2StoreEvent event : queue) {
+            bytes += event.memoryBytes();
+            if (bytes > NEGLIGIBLE_QUEUE_BYTES) return false;
+        }
+        return true;
     }
 
     void end() {

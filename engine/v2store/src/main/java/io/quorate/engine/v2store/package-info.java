@@ -1,6 +1,6 @@
 /**
  * The store behind etcd's v2 API: a tree of directories and files with TTLs, a history of the last
- * 1000 events, and watches.
+ * 1000 events (at most 8 MiB), and watches.
  *
  * <p>{@link V2Store} is the entry point. It is deterministic and performs no I/O: each {@link
  * V2Command} carries its own timestamps, and changes are persisted through a {@link V2RecordSink}.

@@ -282,6 +282,7 @@ class V2StoreTest {
                 store.hash().hash(),
                 reloadedStore.hash(store.index()).orElseThrow(),
                 "seed " + seed);
+        assertEquals(store.memoryBytes(), reloadedStore.memoryBytes(), "seed " + seed);
         assertEquals(store.nextExpiry(), reloadedStore.nextExpiry(), "seed " + seed);
         long sinceIndex = Math.max(1, store.index() - 900);
         assertEquals(

@@ -1,5 +1,6 @@
 package io.quorate.api.common;
 
+import java.util.function.Consumer;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.PrettyPrinter;
@@ -50,10 +51,17 @@ public final class JsonWriter {
                 }
             };
 
-    private final StringWriter out = new StringWriter(256);
+    private static final int CHUNK_CHARS = 16 << 10;
+
+    private final StringWriter out;
     private final JsonGenerator generator;
 
     private JsonWriter(JsonFactory factory, ObjectWriteContext context) {
+        this(factory, context, new StringWriter(256));
+    }
+
+    private JsonWriter(JsonFactory factory, ObjectWriteContext context, StringWriter out) {
+        this.out = out;
         this.generator = factory.createGenerator(context, out);
     }
 
@@ -63,6 +71,16 @@ public final class JsonWriter {
      */
     public static JsonWriter goCompatible() {
         return new JsonWriter(GO_FACTORY, ObjectWriteContext.empty());
+    }
+
+    /**
+     * Like {@link #goCompatible()}, for output of any size. {@link #toString} returns the last chunk.
+     *
+     * @param chunks receives the other chunks as they are produced. Each has about 16,000 chars and
+     *     ends at a code point boundary
+     */
+    public static JsonWriter goCompatible(Consumer<String> chunks) {
+        return new JsonWriter(GO_FACTORY, ObjectWriteContext.empty(), new ChunkWriter(chunks));
     }
 
     /** Returns a writer that escapes only what JSON requires. */
@@ -154,6 +172,26 @@ public final class JsonWriter {
             if (context.inRoot() && context.getEntryCount() > 0) generator.close();
         }
         return out.toString();
+    }
+
+    /** Emits full chunks. Jackson passes its buffer to the overridden method. */
+    private static final class ChunkWriter extends StringWriter {
+        private final Consumer<String> chunks;
+
+        ChunkWriter(Consumer<String> chunks) {
+            this.chunks = chunks;
+        }
+
+        @Override
+        public void write(char[] chars, int offset, int length) {
+            StringBuffer buffer = getBuffer();
+            if (buffer.length() >= CHUNK_CHARS) {
+                int end = buffer.length() - (Character.isHighSurrogate(buffer.charAt(buffer.length() - 1)) ? 1 : 0);
+                chunks.accept(buffer.substring(0, end));
+                buffer.delete(0, end);
+            }
+            super.write(chars, offset, length);
+        }
     }
 
     /** The additional escapes of Go's {@code encoding/json}. */
