@@ -7,7 +7,7 @@ module io.quorate.api.gateway {
     requires transitive io.quorate.api.http;
     requires io.quorate.api.json;
     requires io.quorate.api.proto;
-    requires io.quorate.api.common;
+    requires transitive io.quorate.api.common;
 
     exports io.quorate.api.gateway;
 }

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
@@ -64,6 +65,7 @@ public final class GrpcGateway implements HttpHandler {
      * @param services the services, with their interceptors applied; methods without a gateway path
      *     are ignored
      * @param maxRequestBytes the maximum size of a serialized request message
+     * @param requests the pool in which the listeners reserve request bodies
      * @param hasIgnoredCommonName tests whether the request's client certificate has a common name
      *     that would identify a user over gRPC. Such requests are rejected, because the gateway
      *     would ignore that identity
@@ -71,6 +73,7 @@ public final class GrpcGateway implements HttpHandler {
     public GrpcGateway(
             Collection<ServerServiceDefinition> services,
             int maxRequestBytes,
+            MemoryPool requests,
             Predicate<HttpRequest> hasIgnoredCommonName) {
         this.hasIgnoredCommonName = hasIgnoredCommonName;
         ThreadFactory threadFactory = Thread.ofVirtual().name("json-", 0).factory();
@@ -86,7 +89,9 @@ public final class GrpcGateway implements HttpHandler {
                     methodsByName.get(generatedDescriptor.getFullMethodName());
             if (method != null) {
                 methodsByPath.put(
-                        path, new GatewayMethod<>(method, generatedDescriptor, maxRequestBytes));
+                        path,
+                        new GatewayMethod<>(
+                                method, generatedDescriptor, maxRequestBytes, requests));
             }
         });
     }

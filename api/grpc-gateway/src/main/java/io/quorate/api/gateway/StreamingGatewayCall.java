@@ -7,12 +7,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.json.JsonException;
-import io.quorate.api.json.JsonValueScanner;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 
@@ -30,9 +31,11 @@ import java.util.concurrent.Executor;
  * </pre>
  */
 final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
-        implements GatewayCall {
-    /** The number of undelivered requests at which reading the body blocks. */
-    private static final int MAX_QUEUED_REQUESTS = 64;
+        implements GatewayCall, RequestStreamReader.Sink<ReqT> {
+    /** The heap that a queued request occupies at least, even if it has no fields. */
+    private static final int MIN_REQUEST_BYTES = 32;
+
+    private static final Duration MAX_MEMORY_WAIT = Duration.ofSeconds(30);
 
     private static final byte[] RESULT_PREFIX = "{\"result\":".getBytes(StandardCharsets.UTF_8);
     private static final byte[] RESULT_SUFFIX = "}\n".getBytes(StandardCharsets.UTF_8);
@@ -47,6 +50,8 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         IDLE
     }
 
+    private record PendingRequest<ReqT>(ReqT message, long bytes) {}
+
     private final GatewayMethod<ReqT, RespT> gatewayMethod;
     private final HttpRequest request;
     private final HttpResponseWriter responseWriter;
@@ -54,7 +59,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private final Context.CancellableContext context;
 
     /** Confined to the thread that delivers the request body. */
-    private final JsonValueScanner scanner = new JsonValueScanner();
+    private final RequestStreamReader<ReqT> reader;
 
     // Confined to the callback thread.
     private ServerCall.Listener<ReqT> listener = new NoopListener<>();
@@ -65,8 +70,12 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     /** Guarded by {@link #sendLock}. */
     private boolean headSent;
 
+    /** Whether only a part of a line has been written. Guarded by {@link #sendLock}. */
+    private boolean inLine;
+
     // Guarded by this.
-    private final ArrayDeque<ReqT> pendingRequests = new ArrayDeque<>(2);
+    private final ArrayDeque<PendingRequest<ReqT>> pendingRequests = new ArrayDeque<>(2);
+    private long pendingBytes;
     private int requestCount;
     private int demand;
     private boolean callbacksRunning;
@@ -92,6 +101,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         this.responseWriter = responseWriter;
         this.context = context;
         this.executor = executor;
+        this.reader = new RequestStreamReader<>(gatewayMethod, responseWriter, this);
     }
 
     /** Starts the call on the service without waiting for the first request. */
@@ -104,26 +114,23 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
-        if (!acceptsRequests()) {
-            return;
-        }
-        scanner.add(bytes, offset, length);
-        parseRequests();
-        if (scanner.bufferedBytes()
-                > RequestBodyBuffer.maxJsonBytes(gatewayMethod.maxRequestBytes())) {
-            cancel(
-                    GatewayMethod.messageTooLarge(
-                                    scanner.bufferedBytes(), gatewayMethod.maxRequestBytes())
-                            .getStatus());
+        try {
+            reader.read(bytes, offset, length);
+        } catch (JsonException | StatusException e) {
+            rejectRequest(e);
         }
     }
 
     @Override
     public void onRequestEnd() {
-        scanner.endOfInput();
-        parseRequests();
+        try {
+            reader.readEnd();
+        } catch (JsonException | StatusException e) {
+            rejectRequest(e);
+        }
+
         if (gatewayMethod.type().clientSendsOneMessage() && acceptsRequests()) {
-            enqueueRequest(gatewayMethod.emptyRequest());
+            enqueue(gatewayMethod.emptyRequest(), 0);
         }
         synchronized (this) {
             requestEnded = true;
@@ -135,54 +142,54 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      * Returns false once the call has ended, or after the first request of a method that takes only
      * one.
      */
-    private synchronized boolean acceptsRequests() {
+    @Override
+    public synchronized boolean acceptsRequests() {
         boolean singleRequestReceived =
                 requestCount > 0 && gatewayMethod.type().clientSendsOneMessage();
         return !singleRequestReceived && !closed && !cancelled;
     }
 
-    private void parseRequests() {
-        try {
-            while (acceptsRequests() && scanner.next()) {
-                enqueueRequest(gatewayMethod.parseRequest(scanner));
-            }
-        } catch (JsonException e) {
-            rejectInvalidRequest(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
-        } catch (StatusException e) {
-            rejectInvalidRequest(e.getStatus(), e.getStatus().getDescription());
+    /**
+     * Rejects a request: like a unary call if the method takes one request, otherwise with a final
+     * error line.
+     */
+    private void rejectRequest(Exception cause) {
+        reader.discard();
+        Status status =
+                cause instanceof StatusException e
+                        ? e.getStatus()
+                        : Status.INVALID_ARGUMENT.withDescription(cause.getMessage());
+        if (gatewayMethod.type().clientSendsOneMessage()) {
+            if (tryCancel(status)) GatewayResponses.sendError(responseWriter, status);
+        } else if (status.equals(GatewayMethod.OVERLOADED)) {
+            cancel(status);
+        } else {
+            cancel(status.withDescription("Failed to decode request: " + status.getDescription()));
         }
     }
 
-    /**
-     * Rejects an invalid request: like a unary call if the method takes one request, otherwise with
-     * a final error line.
-     */
-    private void rejectInvalidRequest(Status status, String reason) {
-        if (!gatewayMethod.type().clientSendsOneMessage()) {
-            cancel(status.withDescription("Failed to decode request: " + reason));
-        } else if (tryCancel(status)) {
-            GatewayResponses.sendError(responseWriter, status.withDescription(reason));
-        }
-    }
-
-    /**
-     * Queues a request for the service. Blocks while the queue is full, which applies backpressure
-     * to the client.
-     */
-    private void enqueueRequest(ReqT message) {
+    /** Blocks while the queue is full, which applies backpressure to the client. */
+    @Override
+    public void enqueue(ReqT message, long parsedBytes) {
         synchronized (this) {
-            while (pendingRequests.size() >= MAX_QUEUED_REQUESTS && !closed && !cancelled) {
-                try {
-                    wait();
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                    return;
-                }
-            }
-            pendingRequests.add(message);
+            var pending = new PendingRequest<>(message, Math.max(MIN_REQUEST_BYTES, parsedBytes));
+            pendingRequests.add(pending);
+            pendingBytes += pending.bytes;
             requestCount++;
         }
         scheduleCallbacks();
+        awaitQueueSpace();
+    }
+
+    private synchronized void awaitQueueSpace() {
+        while (pendingBytes > RequestStreamReader.FREE_BYTES && !isTerminated()) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
     }
 
     @Override
@@ -248,7 +255,10 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             case START -> started = true;
             case READY -> readyPending = false;
             case HALF_CLOSE -> halfClosed = true;
-            case COMPLETE, CANCEL -> finalEventDelivered = true;
+            case COMPLETE, CANCEL -> {
+                finalEventDelivered = true;
+                pendingRequests.clear();
+            }
             case MESSAGE -> demand--;
             case IDLE -> callbacksRunning = false;
         }
@@ -291,7 +301,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 }
             }
             case READY -> listener.onReady();
-            case MESSAGE -> listener.onMessage(takeRequest());
+            case MESSAGE -> deliverRequest();
             case HALF_CLOSE -> listener.onHalfClose();
             case COMPLETE -> {
                 listener.onComplete();
@@ -302,9 +312,20 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
     }
 
-    private synchronized ReqT takeRequest() {
-        notifyAll();
-        return pendingRequests.poll();
+    /** A request counts as queued, and keeps its reservation, until the service has handled it. */
+    private void deliverRequest() {
+        PendingRequest<ReqT> pending;
+        synchronized (this) {
+            pending = pendingRequests.remove();
+        }
+        try {
+            listener.onMessage(pending.message);
+        } finally {
+            synchronized (this) {
+                pendingBytes -= pending.bytes;
+                notifyAll();
+            }
+        }
     }
 
     private void closeAfterException(Status status) {
@@ -335,21 +356,48 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         // status.
     }
 
+    /** Consumes the message before it returns, blocking while the client applies backpressure. */
     @Override
     public void sendMessage(RespT message) {
-        if (isTerminated()) {
-            return;
-        }
-        byte[] line = gatewayMethod.json(message, RESULT_PREFIX, RESULT_SUFFIX);
-        synchronized (sendLock) {
-            if (isTerminated()) {
-                return;
+        try (SerializedResponse response = gatewayMethod.serialize(message)) {
+            if (isTerminated()) return;
+            if (response.isLarge()) {
+                stream(response);
+            } else {
+                write(response.toJson(RESULT_PREFIX, RESULT_SUFFIX), true);
             }
+        } catch (RuntimeException e) {
+            cancel(HandlerErrors.toStatus(gatewayMethod, e));
+        }
+    }
+
+    /**
+     * The buffers come from the requests pool, because the message may wait for the responses pool.
+     */
+    private void stream(SerializedResponse response) {
+        MemoryPool pool = gatewayMethod.requests();
+        if (!pool.acquire(SerializedResponse.STREAM_BUFFER_BYTES, MAX_MEMORY_WAIT)) {
+            pool.recordRejection();
+            throw GatewayMethod.OVERLOADED.asRuntimeException();
+        }
+        try {
+            write(
+                    response.streamJson(RESULT_PREFIX, RESULT_SUFFIX, chunk -> write(chunk, false)),
+                    true);
+        } finally {
+            pool.release(SerializedResponse.STREAM_BUFFER_BYTES);
+        }
+    }
+
+    private void write(byte[] chunk, boolean endsLine) {
+        synchronized (sendLock) {
+            if (isTerminated()) throw Status.CANCELLED.asRuntimeException();
             if (!headSent) {
                 headSent = true;
                 responseWriter.begin(GatewayResponses.OK_HEAD);
             }
-            responseWriter.write(line);
+            inLine = !endsLine;
+            responseWriter.write(chunk);
         }
     }
 
@@ -372,6 +420,10 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     private void finishResponse(Status status) {
         synchronized (sendLock) {
+            if (inLine) {
+                responseWriter.resetStream();
+                return;
+            }
             if (!headSent) {
                 responseWriter.begin(
                         status.isOk()

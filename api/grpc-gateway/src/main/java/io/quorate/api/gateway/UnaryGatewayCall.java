@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.json.JsonException;
@@ -20,19 +21,23 @@ import java.util.concurrent.Executor;
 
 /**
  * A unary call. The service normally runs on the thread that delivers the end of the request, which
- * also sends the response, so there is no thread handoff.
+ * also sends the response, so there is no thread handoff. A large response is streamed by {@link
+ * #sendMessage}, except for its last chunk, which waits for the status.
  */
 final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implements GatewayCall {
+    private static final byte[] EMPTY = {};
+
     private final GatewayMethod<ReqT, RespT> gatewayMethod;
     private final HttpRequest request;
     private final HttpResponseWriter responseWriter;
     private final Executor executor;
     private final Context.CancellableContext context;
-    private final RequestBodyBuffer body;
+    private final BufferedBody body;
 
-    // Guarded by this. The response and the status are null until the service provides them.
-    private @Nullable RespT response;
+    // Guarded by this. The JSON and the status are null until the service provides them.
+    private byte @Nullable [] unsentJson;
     private @Nullable Status status;
+    private boolean streaming;
     private boolean ended;
     private boolean cancelled;
 
@@ -53,7 +58,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
         this.responseWriter = responseWriter;
         this.context = context;
         this.executor = executor;
-        this.body = new RequestBodyBuffer(gatewayMethod.maxRequestBytes());
+        this.body = new BufferedBody(request, responseWriter, gatewayMethod.jsonLimit());
     }
 
     // ---- HTTP request events
@@ -67,11 +72,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
     public void onRequestEnd() {
         ReqT message;
         try {
-            JsonValueScanner scanner = body.scanner();
-            message =
-                    scanner.next()
-                            ? gatewayMethod.parseRequest(scanner)
-                            : gatewayMethod.emptyRequest();
+            message = parseRequest();
         } catch (JsonException e) {
             cancel(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
             return;
@@ -82,9 +83,22 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
         executor.execute(context.wrap(() -> invokeService(message)));
     }
 
+    private ReqT parseRequest() throws JsonException, StatusException {
+        if (body.isTooLarge()) {
+            throw GatewayMethod.messageTooLarge(
+                    body.receivedBytes(), gatewayMethod.maxRequestBytes());
+        }
+        if (body.isOverloaded()) throw GatewayMethod.OVERLOADED.asException();
+        byte[] json = body.take();
+        var scanner = new JsonValueScanner(json, json.length);
+        return scanner.next()
+                ? gatewayMethod.parseRequest(scanner, body::reserve)
+                : gatewayMethod.emptyRequest();
+    }
+
     @Override
     public void onWritable() {
-        // A single response needs no flow control.
+        // A slow client blocks the writing thread instead.
     }
 
     @Override
@@ -92,7 +106,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
         cancel(Status.CANCELLED);
     }
 
-    /** Cancels the call and, unless the client has disconnected, sends an error response. */
+    /** Cancels the call and, unless the client has disconnected, reports the error. */
     @Override
     public void cancel(Status reason) {
         synchronized (this) {
@@ -103,9 +117,20 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
             notifyAll();
         }
         context.cancel(reason.asRuntimeException());
-        if (reason.getCode() != Status.Code.CANCELLED) {
+        if (reason.getCode() != Status.Code.CANCELLED) fail(reason);
+    }
+
+    /** Sends an error response, or aborts a response that has started. */
+    private void fail(Status reason) {
+        if (isStreaming()) {
+            responseWriter.resetStream();
+        } else {
             GatewayResponses.sendError(responseWriter, reason);
         }
+    }
+
+    private synchronized boolean isStreaming() {
+        return streaming;
     }
 
     // ---- Service invocation and io.grpc.ServerCall
@@ -154,14 +179,17 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
 
     private void sendResponse() {
         Status status = requireNonNull(this.status);
+        byte[] json = unsentJson;
+        unsentJson = null;
         if (!status.isOk()) {
-            GatewayResponses.sendError(responseWriter, status);
-        } else if (response == null) {
-            GatewayResponses.sendError(
-                    responseWriter,
-                    Status.INTERNAL.withDescription("Completed without a response"));
+            fail(status);
+        } else if (json == null) {
+            fail(Status.INTERNAL.withDescription("Completed without a response"));
+        } else if (streaming) {
+            responseWriter.write(json);
+            responseWriter.end();
         } else {
-            responseWriter.send(GatewayResponses.OK_HEAD, gatewayMethod.json(response));
+            responseWriter.send(GatewayResponses.OK_HEAD, json);
         }
     }
 
@@ -175,9 +203,36 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
         // Response metadata is not forwarded.
     }
 
+    /** Consumes the message before it returns, blocking while the client applies backpressure. */
     @Override
-    public synchronized void sendMessage(RespT message) {
-        response = message;
+    public void sendMessage(RespT message) {
+        try (SerializedResponse response = gatewayMethod.serialize(message)) {
+            byte[] json = response.isLarge() ? stream(response) : response.toJson(EMPTY, EMPTY);
+            synchronized (this) {
+                unsentJson = json;
+            }
+        } catch (RuntimeException e) {
+            close(HandlerErrors.toStatus(gatewayMethod, e), new Metadata());
+        }
+    }
+
+    private byte[] stream(SerializedResponse response) {
+        if (!body.reserve(body.reservedBytes() + SerializedResponse.STREAM_BUFFER_BYTES)) {
+            // Not status 429, which promises that the request had no effect.
+            throw Status.UNAVAILABLE
+                    .withDescription("no memory for the response")
+                    .asRuntimeException();
+        }
+        return response.streamJson(EMPTY, EMPTY, this::writeChunk);
+    }
+
+    private void writeChunk(byte[] chunk) {
+        synchronized (this) {
+            if (cancelled) throw Status.CANCELLED.asRuntimeException();
+            if (!streaming) responseWriter.begin(GatewayResponses.OK_HEAD);
+            streaming = true;
+        }
+        responseWriter.write(chunk);
     }
 
     /** Records the first status only, so an exception thrown after closing is ignored. */

@@ -97,7 +97,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
     @Override
     public void onControlFrame(int opcode, byte[] payload) {
         if (opcode == WebSocketFrameReader.PING) {
-            send(WebSocketFrameReader.PONG, payload, payload.length);
+            send(FIN | WebSocketFrameReader.PONG, payload, payload.length);
         } else if (opcode == WebSocketFrameReader.CLOSE) {
             call.onCancel();
             close(NORMAL_CLOSURE, "");
@@ -122,9 +122,9 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
 
     // ---- Outbound
 
-    private synchronized void send(int opcode, byte[] payload, int length) {
+    private synchronized void send(int finAndOpcode, byte[] payload, int length) {
         if (!closed) {
-            socketWriter.write(encodeFrame(opcode, payload, length));
+            socketWriter.write(encodeFrame(finAndOpcode, payload, length));
         }
     }
 
@@ -134,18 +134,18 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         payload[0] = (byte) (code >> 8);
         payload[1] = (byte) code;
         System.arraycopy(reasonBytes, 0, payload, 2, reasonBytes.length);
-        send(WebSocketFrameReader.CLOSE, payload, payload.length);
+        send(FIN | WebSocketFrameReader.CLOSE, payload, payload.length);
         if (!closed) {
             closed = true;
             socketWriter.end();
         }
     }
 
-    /** Encodes an unfragmented frame. Server frames are not masked. */
-    static byte[] encodeFrame(int opcode, byte[] payload, int length) {
+    /** Encodes a frame. Server frames are not masked. */
+    static byte[] encodeFrame(int finAndOpcode, byte[] payload, int length) {
         int lengthBytes = length < 126 ? 0 : length < 1 << 16 ? Short.BYTES : Long.BYTES;
         byte[] frame = new byte[2 + lengthBytes + length];
-        frame[0] = (byte) (FIN | opcode);
+        frame[0] = (byte) finAndOpcode;
         frame[1] = (byte) (lengthBytes == 0 ? length : lengthBytes == Short.BYTES ? 126 : 127);
         for (int i = 0; i < lengthBytes; i++) {
             frame[1 + lengthBytes - i] = (byte) ((long) length >> 8 * i);
@@ -159,6 +159,19 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
      * dropped.
      */
     private final class MessageWriter implements HttpResponseWriter {
+        /** Whether a fragmented message is incomplete. */
+        private boolean inMessage;
+
+        @Override
+        public boolean reserveRequestBytes(long bytes) {
+            return socketWriter.reserveRequestBytes(bytes);
+        }
+
+        @Override
+        public void resetStream() {
+            socketWriter.resetStream();
+        }
+
         @Override
         public void addHeaders(HeaderFields fields) {
             // Headers are dropped.
@@ -166,7 +179,7 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
 
         @Override
         public void send(ResponseHead head, byte[] body) {
-            write(body);
+            sendFragment(body, true);
             end();
         }
 
@@ -175,16 +188,28 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
             // The status and headers are dropped.
         }
 
-        /** Sends one line without its terminator. A unary response has no terminator. */
+        /** Sends a part of a line as a fragment. A unary response has no line terminator. */
         @Override
-        public void write(byte[] line) {
-            boolean hasNewline = line.length > 0 && line[line.length - 1] == '\n';
+        public void write(byte[] chunk) {
+            sendFragment(chunk, endsWithNewline(chunk));
+        }
+
+        private void sendFragment(byte[] chunk, boolean last) {
+            int opcode = inMessage ? WebSocketFrameReader.CONTINUATION : WebSocketFrameReader.TEXT;
+            inMessage = !last;
             WebSocketCall.this.send(
-                    WebSocketFrameReader.TEXT, line, hasNewline ? line.length - 1 : line.length);
+                    (last ? FIN : 0) | opcode,
+                    chunk,
+                    chunk.length - (endsWithNewline(chunk) ? 1 : 0));
+        }
+
+        private static boolean endsWithNewline(byte[] chunk) {
+            return chunk.length > 0 && chunk[chunk.length - 1] == '\n';
         }
 
         @Override
         public void end() {
+            if (inMessage) sendFragment(new byte[0], true);
             close(NORMAL_CLOSURE, "");
         }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.grpc.Attributes;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.proto.KVGrpc;
@@ -32,6 +33,7 @@ class GrpcGatewayFuzzTest {
                             new ElectionGrpc.ElectionImplBase() {}.bindService(),
                             new EchoWatchService().bindService()),
                     1000,
+                    MemoryPool.unlimited("requests"),
                     request -> false);
 
     /**

@@ -20,6 +20,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.proto.AuthGrpc;
@@ -101,7 +102,8 @@ final class GrpcGatewayTest {
     private static GrpcGateway newGateway(BindableService... services) {
         List<ServerServiceDefinition> definitions = new ArrayList<>();
         for (BindableService service : services) definitions.add(service.bindService());
-        return new GrpcGateway(definitions, MAX_REQUEST_BYTES, request -> false);
+        return new GrpcGateway(
+                definitions, MAX_REQUEST_BYTES, MemoryPool.unlimited("requests"), request -> false);
     }
 
     private static void sendBody(HttpRequestListener call, String text) {
@@ -226,7 +228,12 @@ final class GrpcGatewayTest {
                     }
                 };
         var services = List.of(ServerInterceptors.intercept(new FakeKvService(), interceptor));
-        GrpcGateway gateway = new GrpcGateway(services, MAX_REQUEST_BYTES, request -> false);
+        GrpcGateway gateway =
+                new GrpcGateway(
+                        services,
+                        MAX_REQUEST_BYTES,
+                        MemoryPool.unlimited("requests"),
+                        request -> false);
         assertEquals(
                 "200 {\"count\":\"4\"}",
                 execute(
@@ -256,7 +263,12 @@ final class GrpcGatewayTest {
     @Test
     @Tag("GW-14")
     void rejectsClientCertificateWithCommonName() throws InterruptedException {
-        GrpcGateway gateway = new GrpcGateway(List.of(), MAX_REQUEST_BYTES, request -> true);
+        GrpcGateway gateway =
+                new GrpcGateway(
+                        List.of(),
+                        MAX_REQUEST_BYTES,
+                        MemoryPool.unlimited("requests"),
+                        request -> true);
         String response = execute(gateway, "/v3/kv/put", "{}");
         assertTrue(response.startsWith("400 CommonName of client"), response);
     }

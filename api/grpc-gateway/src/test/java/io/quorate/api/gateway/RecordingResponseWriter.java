@@ -21,6 +21,21 @@ final class RecordingResponseWriter implements HttpResponseWriter {
     private volatile ResponseHead head;
     private volatile String extraHeaders = "";
     private volatile boolean ready = true;
+    volatile long reservedBytes;
+    volatile long maxReservedBytes = Long.MAX_VALUE;
+
+    @Override
+    public boolean reserveRequestBytes(long bytes) {
+        reservedBytes = bytes <= maxReservedBytes ? bytes : 0;
+        return bytes <= maxReservedBytes;
+    }
+
+    /** Records a reset as the last chunk. */
+    @Override
+    public void resetStream() {
+        chunks.add("<reset>");
+        end();
+    }
 
     @Override
     public void addHeaders(HeaderFields fields) {

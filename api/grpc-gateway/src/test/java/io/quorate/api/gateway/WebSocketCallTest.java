@@ -3,8 +3,11 @@ package io.quorate.api.gateway;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+
 import io.grpc.Attributes;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.proto.KVGrpc;
@@ -13,6 +16,8 @@ import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.PutResponse;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
 
 import org.junit.jupiter.api.Tag;
@@ -36,6 +41,14 @@ final class WebSocketCallTest {
     private final RecordingResponseWriter responseWriter = new RecordingResponseWriter();
 
     private static final class FakeKvService extends KVGrpc.KVImplBase {
+        @Override
+        public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
+            var response = RangeResponse.newBuilder();
+            response.addKvsBuilder().setValue(ByteString.copyFrom(new byte[45_000]));
+            responseObserver.onNext(response.build());
+            responseObserver.onCompleted();
+        }
+
         @Override
         public void put(PutRequest request, StreamObserver<PutResponse> responseObserver) {
             long revision = request.getKey().size();
@@ -84,7 +97,7 @@ final class WebSocketCallTest {
         headers.addAll(List.of(extraHeaders));
         var services =
                 List.of(new FakeKvService().bindService(), new FakeLeaseService().bindService());
-        return new GrpcGateway(services, 1000, request -> false)
+        return new GrpcGateway(services, 1000, MemoryPool.unlimited("requests"), request -> false)
                 .open(new HttpRequest("GET", path, headers, Attributes.EMPTY), responseWriter);
     }
 
@@ -111,7 +124,8 @@ final class WebSocketCallTest {
     private static String serverFrame(int opcode, String payload) {
         byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
         return new String(
-                WebSocketCall.encodeFrame(opcode, bytes, bytes.length), StandardCharsets.UTF_8);
+                WebSocketCall.encodeFrame(0x80 | opcode, bytes, bytes.length),
+                StandardCharsets.UTF_8);
     }
 
     @Test
@@ -146,6 +160,21 @@ final class WebSocketCallTest {
     }
 
     @Test
+    void largeResponseIsOneFragmentedMessage() throws InterruptedException {
+        send(openWebSocket("/v3/kv/range"), clientFrame(0x81, "{}"));
+
+        String first = responseWriter.nextChunk();
+        String second = responseWriter.nextChunk();
+
+        assertEquals(WebSocketFrameReader.TEXT, first.charAt(0));
+        assertTrue(first.contains("{\"kvs\":[{\"value\":\"AAAA"));
+        assertEquals(WebSocketFrameReader.CONTINUATION, second.charAt(0));
+        assertTrue(second.endsWith("AAAA\"}]}"));
+        assertEquals(
+                serverFrame(WebSocketFrameReader.CONTINUATION, ""), responseWriter.nextChunk());
+    }
+
+    @Test
     void unknownPathIsReportedOverWebSocket() throws InterruptedException {
         send(openWebSocket("/v3/nosuch"), clientFrame(0x81, "{}"));
         assertEquals(
@@ -161,7 +190,9 @@ final class WebSocketCallTest {
                         "/v3/watch",
                         List.of("connection", "upgrade", "upgrade", "websocket"),
                         Attributes.EMPTY);
-        new GrpcGateway(List.of(), 1000, any -> false).open(request, responseWriter).onRequestEnd();
+        new GrpcGateway(List.of(), 1000, MemoryPool.unlimited("requests"), any -> false)
+                .open(request, responseWriter)
+                .onRequestEnd();
         assertEquals("400 Bad Request\n", responseWriter.awaitResponse());
         assertTrue(
                 responseWriter.headers().contains("Sec-Websocket-Version: 13\r\n"),

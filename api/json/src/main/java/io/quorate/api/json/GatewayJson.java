@@ -1,10 +1,11 @@
 package io.quorate.api.json;
 
-import java.util.function.Consumer;
-import java.io.InputStream;
-import java.io.IOException;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.function.Consumer;
 
 /**
  * Transcodes one message type between the protobuf wire format and the JSON of etcd's {@code /v3}
@@ -60,7 +61,8 @@ public final class GatewayJson {
         ByteOutput json = new ByteOutput(estimatedBytes);
         json.put(prefix);
         try {
-            new GatewayJsonWriter(CodedInputStream.newInstance(serializedMessage), json, null).write(schema);
+            new GatewayJsonWriter(CodedInputStream.newInstance(serializedMessage), json, null)
+                    .write(schema);
         } catch (IOException e) {
             throw new IllegalArgumentException("invalid protobuf message", e);
         }
@@ -81,7 +83,8 @@ public final class GatewayJson {
             throws IOException {
         ByteOutput json = new ByteOutput(CHUNK_BYTES + GatewayJsonWriter.MAX_SLICE_JSON_BYTES);
         json.put(prefix);
-        new GatewayJsonWriter(CodedInputStream.newInstance(serializedMessage), json, chunks).write(schema);
+        new GatewayJsonWriter(CodedInputStream.newInstance(serializedMessage), json, chunks)
+                .write(schema);
         json.put(suffix);
         return json.take();
     }

@@ -410,7 +410,8 @@ final class GatewayJsonParser {
         boolean bracket = input[start] == '{' || input[start] == '[';
         int end = bracket ? start + 1 : tokenEnd(start);
         int length = Math.min(end - start, MAX_QUOTED_BYTES);
-        return new String(input, start, length, StandardCharsets.UTF_8) + (start + length < end ? "..." : "");
+        return new String(input, start, length, StandardCharsets.UTF_8)
+                + (start + length < end ? "..." : "");
     }
 
     private JsonException unexpectedToken() {

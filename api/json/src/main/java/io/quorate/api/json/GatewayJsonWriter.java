@@ -1,12 +1,14 @@
 package io.quorate.api.json;
 
-import java.io.EOFException;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Consumer;
-import java.io.IOException;
 import com.google.protobuf.CodedInputStream;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.EOFException;
+import java.io.IOException;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Transcodes one serialized message to gateway JSON. The input must be in the order that protobuf's
@@ -17,6 +19,7 @@ final class GatewayJsonWriter {
     private static final byte[] FALSE = {'f', 'a', 'l', 's', 'e'};
     private static final String HEX_DIGITS = "0123456789abcdef";
     private static final int WIRE_TYPE_BITS = 3;
+
     /** Long fields are read in slices of this size. A multiple of 3, so base64 needs no padding. */
     private static final int SLICE_BYTES = 3 << 10;
 

@@ -1,11 +1,5 @@
 package io.quorate.api.json;
 
-import io.quorate.api.proto.RangeResponse;
-import java.util.Arrays;
-import java.util.Base64;
-import java.io.IOException;
-import java.io.ByteArrayOutputStream;
-import java.io.ByteArrayInputStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,6 +19,7 @@ import io.quorate.api.proto.Member;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.PutResponse;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.TxnRequest;
@@ -36,7 +31,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 
@@ -308,10 +308,15 @@ final class GatewayJsonTest {
     private static String toStreamedJson(Descriptor type, byte[] serialized) throws IOException {
         var json = new ByteArrayOutputStream();
         byte[] lastChunk =
-                GatewayJson.of(type).write(new ByteArrayInputStream(serialized), new byte[0], new byte[0], chunk -> {
-                    assertTrue(chunk.length < 2 * GatewayJson.CHUNK_BYTES);
-                    json.writeBytes(chunk);
-                });
+                GatewayJson.of(type)
+                        .write(
+                                new ByteArrayInputStream(serialized),
+                                new byte[0],
+                                new byte[0],
+                                chunk -> {
+                                    assertTrue(chunk.length < 2 * GatewayJson.CHUNK_BYTES);
+                                    json.writeBytes(chunk);
+                                });
         assertTrue(lastChunk.length < 2 * GatewayJson.CHUNK_BYTES);
         json.writeBytes(lastChunk);
         return json.toString(StandardCharsets.UTF_8);
@@ -346,7 +351,9 @@ final class GatewayJsonTest {
 
         for (int length = 1; length < serialized.length; length++) {
             byte[] truncated = Arrays.copyOf(serialized, length);
-            assertThrows(IOException.class, () -> toStreamedJson(PutResponse.getDescriptor(), truncated));
+            assertThrows(
+                    IOException.class,
+                    () -> toStreamedJson(PutResponse.getDescriptor(), truncated));
         }
     }
 }

@@ -421,6 +421,11 @@ public final class Node implements AutoCloseable {
         return config.memory();
     }
 
+    /** Returns the maximum size of an encoded proposal, in bytes. */
+    public int maxRequestBytes() {
+        return config.maxRequestBytes();
+    }
+
     /**
      * Returns the active alarms. A member with a full disk includes its own NOSPACE alarm even if
      * it could not replicate the alarm yet.

@@ -709,7 +709,8 @@ public final class StateMachine implements AutoCloseable {
         return current.root().heapBytes()
                 + KeyIndex.deletionBytes(current.root(), current.revision())
                 + components.leases().memoryBytes()
-                + auth().memoryBytes();
+                + auth().memoryBytes()
+                + v2Store().memoryBytes();
     }
 
     /** Returns the compact revision, or -1 before the first compaction. */
@@ -904,7 +905,9 @@ public final class StateMachine implements AutoCloseable {
      * that an operator cannot remove by deleting keys and compacting. Thread-safe.
      */
     public long quotaBytes() {
-        return Math.max(0, store.sizeInUse() - components.compactor().retainedTombstoneBytes());
+        long retainedBytes =
+                components.compactor().retainedTombstoneBytes() + v2Store().historyRecordBytes();
+        return Math.max(0, store.sizeInUse() - retainedBytes);
     }
 
     /**

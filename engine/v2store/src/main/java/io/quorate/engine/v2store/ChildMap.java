@@ -1,11 +1,11 @@
 package io.quorate.engine.v2store;
 
-import java.util.Map;
-import java.util.Iterator;
-import java.util.Deque;
-import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**

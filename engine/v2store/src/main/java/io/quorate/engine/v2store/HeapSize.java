@@ -45,7 +45,9 @@ final class HeapSize {
         };
     }
 
-    /** Returns the size of the suffix of a string, which takes one byte per char if it is Latin-1. */
+    /**
+     * Returns the size of the suffix of a string, which takes one byte per char if it is Latin-1.
+     */
     private static long of(String string, int start) {
         int allBits = 0;
         for (int i = start; i < string.length(); i++) allBits |= string.charAt(i);

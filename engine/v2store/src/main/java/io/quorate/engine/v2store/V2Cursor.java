@@ -29,8 +29,11 @@ public final class V2Cursor implements AutoCloseable {
     private V2Node node;
     private boolean revoked;
 
-    /** Creates a cursor that is never revoked and need not be closed. */
-    V2Cursor(String path, V2Node node) {
+    /**
+     * Creates a cursor for a reader that does not block. It is never revoked and need not be
+     * closed.
+     */
+    public V2Cursor(String path, V2Node node) {
         this(new V2Result.Found(path, node, 0), cursor -> {});
     }
 

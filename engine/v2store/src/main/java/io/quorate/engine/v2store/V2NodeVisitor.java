@@ -1,6 +1,5 @@
 package io.quorate.engine.v2store;
 
-
 import java.util.ArrayDeque;
 import java.util.Deque;
 

@@ -110,9 +110,7 @@ final class V2RecordCodec {
     }
 
     static byte[] key(long index) {
-        return ByteBuffer.allocate(Short.BYTES)
-                .putShort((short) V2History.slot(index))
-                .array();
+        return ByteBuffer.allocate(Short.BYTES).putShort((short) V2History.slot(index)).array();
     }
 
     static byte[] encode(V2StoreEvent event, long nodesHash) {

@@ -1,6 +1,5 @@
 package io.quorate.engine.v2store;
 
-import java.util.function.Consumer;
 import io.quorate.engine.v2store.V2Result.Expired;
 import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Lookup;
@@ -12,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * The store behind etcd's v2 API: a tree of directories and files, with an event history and
@@ -305,8 +305,7 @@ public final class V2Store {
 
     /** Consumes an index for a change to the cluster; see {@link Action#CLUSTER}. */
     public void recordClusterChange(V2RecordSink sink) {
-        publish(
-                new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1), null);
+        publish(new V2StoreEvent(Action.CLUSTER, "/0", null, null, true, 0, index() + 1), null);
         storeHistory(sink);
     }
 
@@ -479,7 +478,12 @@ public final class V2Store {
         }
         String causes = "";
         if (!precondition.value().isEmpty() && !precondition.value().equals(file.value())) {
-            causes = "[" + abbreviate(precondition.value()) + " != " + abbreviate(file.value()) + "]";
+            causes =
+                    "["
+                            + abbreviate(precondition.value())
+                            + " != "
+                            + abbreviate(file.value())
+                            + "]";
         }
         if (precondition.index() != 0 && precondition.index() != file.modifiedIndex()) {
             causes += causes.isEmpty() ? "" : " ";

@@ -1,11 +1,12 @@
 package io.quorate.engine.v2store;
 
-import java.util.Objects;
 import io.quorate.engine.v2store.V2RecordCodec.EventRecord;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
 
 /**
  * Builds a v2 store from its records, which may be added in any order. An instance is used for one
@@ -18,6 +19,7 @@ public final class V2StoreLoader {
     static final String INDEX_MARKER_PATH = "/0/index";
 
     private final NodeTree nodes = new NodeTree();
+
     /** The newest events that fit in the history, by index. */
     private final NavigableMap<Long, EventRecord> events = new TreeMap<>();
 
@@ -60,7 +62,8 @@ public final class V2StoreLoader {
         events.put(record.event().index(), record);
         eventBytes += record.event().memoryBytes();
         while (eventBytes > V2History.MAX_BYTES && events.size() > 1) {
-            eventBytes -= Objects.requireNonNull(events.remove(events.firstKey())).event().memoryBytes();
+            eventBytes -=
+                    Objects.requireNonNull(events.remove(events.firstKey())).event().memoryBytes();
         }
     }
 

@@ -1,9 +1,9 @@
 package io.quorate.engine.v2store;
 
-import java.util.HashSet;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The event history and the watchers of a v2 store. All methods synchronize on this object. The store
- * holds the same monitor while it publishes an event and notifies watchers, so no watch can start
- * between the two steps.
+ * The event history and the watchers of a v2 store. All methods synchronize on this object. The
+ * store holds the same monitor while it publishes an event and notifies watchers, so no watch can
+ * start between the two steps.
  *
  * <p>Watchers are matched as in etcd, including its quirks:
  *
@@ -56,7 +56,9 @@ final class V2WatchHub {
      */
     synchronized void record(V2StoreEvent event, long hash) {
         history.add(new V2RecordCodec.EventRecord(event, hash));
-        if (history.evictedBytes() - evictedBytesAtLastCheck >= LAG_CHECK_BYTES) endLaggingWatchers();
+        if (history.evictedBytes() - evictedBytesAtLastCheck >= LAG_CHECK_BYTES) {
+            endLaggingWatchers();
+        }
     }
 
     /**
@@ -87,7 +89,10 @@ final class V2WatchHub {
         }
     }
 
-    /** Ends the watchers that retain events evicted before the last check, and discards their queues. */
+    /**
+     * Ends the watchers that retain events evicted before the last check, and discards their
+     * queues.
+     */
     private void endLaggingWatchers() {
         for (V2Watcher watcher : openWatchers) {
             if (watcher.endIfLagging(firstIndexAtLastCheck)) unregister(watcher);

@@ -65,7 +65,9 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
         }
     }
 
-    /** Returns the {@link V2StoreEvent#memoryBytes} of the next queued event, or 0 if there is none. */
+    /**
+     * Returns the {@link V2StoreEvent#memoryBytes} of the next queued event, or 0 if there is none.
+     */
     public long nextEventBytes() {
         V2StoreEvent next;
         synchronized (queue) {
@@ -121,7 +123,9 @@ public final class V2Watcher implements V2WatchResult, AutoCloseable {
      */
     boolean endIfLagging(long index) {
         synchronized (queue) {
-            if (queue.isEmpty() || queue.element().index() >= index || isQueueNegligible()) return false;
+            if (queue.isEmpty() || queue.element().index() >= index || isQueueNegligible()) {
+                return false;
+            }
             queue.clear();
             ended = true;
         }

@@ -9,13 +9,17 @@ class V2StoreLoaderTest {
     void rejectsNodeBelowFile() {
         var loader = new V2StoreLoader();
         loader.add("/1/a", new V2Node.File("", 0, 1, 1));
-        assertThrows(IllegalArgumentException.class, () -> loader.add("/1/a/b", new V2Node.File("", 0, 2, 2)));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> loader.add("/1/a/b", new V2Node.File("", 0, 2, 2)));
     }
 
     @Test
     void rejectsFileAboveNode() {
         var loader = new V2StoreLoader();
         loader.add("/1/a/b", new V2Node.File("", 0, 2, 2));
-        assertThrows(IllegalArgumentException.class, () -> loader.add("/1/a", new V2Node.File("", 0, 1, 1)));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> loader.add("/1/a", new V2Node.File("", 0, 1, 1)));
     }
 }

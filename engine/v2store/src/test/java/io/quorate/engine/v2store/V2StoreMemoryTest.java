@@ -21,11 +21,14 @@ class V2StoreMemoryTest {
     private final V2Store store = new V2Store();
 
     private V2StoreEvent set(String path, String value) {
-        return (V2StoreEvent) store.apply(new V2Command.Set(path, value, false, 0, false, NOW), records);
+        return (V2StoreEvent)
+                store.apply(new V2Command.Set(path, value, false, 0, false, NOW), records);
     }
 
     private static long storedEventBytes(InMemoryRecords records) {
-        return records.table(Table.EVENTS).values().stream().mapToLong(record -> record.length).sum();
+        return records.table(Table.EVENTS).values().stream()
+                .mapToLong(record -> record.length)
+                .sum();
     }
 
     private static V2WatchResult watch(V2Store store, long sinceIndex) {
@@ -102,7 +105,8 @@ class V2StoreMemoryTest {
     @Test
     void failedComparisonQuotesOnlyTheStartOfALargeValue() {
         set("/1/a", LARGE);
-        var delete = new V2Command.CompareAndDelete("/1/a", new V2Command.Precondition("y", 0), NOW);
+        var delete =
+                new V2Command.CompareAndDelete("/1/a", new V2Command.Precondition("y", 0), NOW);
 
         var rejection = (V2Result.Rejection) store.apply(delete, records);
 
@@ -135,7 +139,9 @@ class V2StoreMemoryTest {
                 set("/1/other", LARGE);
             }
             List<String> paths = new ArrayList<>();
-            while (cursor.next(true)) paths.add(cursor.path() + "@" + cursor.node().modifiedIndex());
+            while (cursor.next(true)) {
+                paths.add(cursor.path() + "@" + cursor.node().modifiedIndex());
+            }
 
             assertEquals(List.of("/1/d/a@1", "/1/d/a/x@1", "/1/d/b@2"), paths);
         }

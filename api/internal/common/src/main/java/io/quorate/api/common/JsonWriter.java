@@ -1,6 +1,5 @@
 package io.quorate.api.common;
 
-import java.util.function.Consumer;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.PrettyPrinter;
@@ -15,6 +14,7 @@ import tools.jackson.core.util.JsonpCharacterEscapes;
 import tools.jackson.core.util.Separators;
 
 import java.io.StringWriter;
+import java.util.function.Consumer;
 
 /**
  * Writes JSON. The caller must alternate names and values correctly; the writer inserts the commas.
@@ -74,7 +74,8 @@ public final class JsonWriter {
     }
 
     /**
-     * Like {@link #goCompatible()}, for output of any size. {@link #toString} returns the last chunk.
+     * Like {@link #goCompatible()}, for output of any size. {@link #toString} returns the last
+     * chunk.
      *
      * @param chunks receives the other chunks as they are produced. Each has about 16,000 chars and
      *     ends at a code point boundary
@@ -186,7 +187,11 @@ public final class JsonWriter {
         public void write(char[] chars, int offset, int length) {
             StringBuffer buffer = getBuffer();
             if (buffer.length() >= CHUNK_CHARS) {
-                int end = buffer.length() - (Character.isHighSurrogate(buffer.charAt(buffer.length() - 1)) ? 1 : 0);
+                int end =
+                        buffer.length()
+                                - (Character.isHighSurrogate(buffer.charAt(buffer.length() - 1))
+                                        ? 1
+                                        : 0);
                 chunks.accept(buffer.substring(0, end));
                 buffer.delete(0, end);
             }

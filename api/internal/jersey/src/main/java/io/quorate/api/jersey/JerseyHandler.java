@@ -1,5 +1,6 @@
 package io.quorate.api.jersey;
 
+import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
@@ -7,6 +8,7 @@ import io.quorate.api.http.HttpResponseWriter;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -15,7 +17,7 @@ import java.util.function.Supplier;
  */
 public final class JerseyHandler implements HttpHandler {
     private final String pathPrefix;
-    private final int maxBodyBytes;
+    private final Function<HttpRequest, BufferedBody.Limit> bodyLimit;
     private final Supplier<ResourceSet> resourcesSupplier;
     private volatile @Nullable JerseyApplication application;
 
@@ -23,14 +25,16 @@ public final class JerseyHandler implements HttpHandler {
      * Creates a handler.
      *
      * @param pathPrefix the prefix of all handled paths, such as {@code /v2}
-     * @param maxBodyBytes the body size limit. A longer body is truncated to the limit plus one
-     *     byte, so that resources can detect it
+     * @param bodyLimit returns the limit for the body of a request; see {@link
+     *     RawRequest#isBodyTooLarge}
      * @param resourcesSupplier called once, or again if initialization failed
      */
     public JerseyHandler(
-            String pathPrefix, int maxBodyBytes, Supplier<ResourceSet> resourcesSupplier) {
+            String pathPrefix,
+            Function<HttpRequest, BufferedBody.Limit> bodyLimit,
+            Supplier<ResourceSet> resourcesSupplier) {
         this.pathPrefix = pathPrefix;
-        this.maxBodyBytes = maxBodyBytes;
+        this.bodyLimit = bodyLimit;
         this.resourcesSupplier = resourcesSupplier;
     }
 
@@ -44,7 +48,8 @@ public final class JerseyHandler implements HttpHandler {
 
     @Override
     public HttpRequestListener open(HttpRequest request, HttpResponseWriter response) {
-        return new JerseyRequestListener(this::application, request, response, maxBodyBytes);
+        return new JerseyRequestListener(
+                this::application, request, response, bodyLimit.apply(request));
     }
 
     private JerseyApplication application() {

@@ -1,28 +1,28 @@
 package io.quorate.api.jersey;
 
-import static java.util.Objects.requireNonNull;
-
+import io.quorate.api.http.BufferedBody;
+import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.api.http.ResponseHead;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
 
 /** Buffers one request and processes it on the thread that delivers its end. */
 final class JerseyRequestListener implements HttpRequestListener {
+    private static final ResponseHead OVERLOADED =
+            new ResponseHead(429, HeaderFields.of("Content-Type", "application/json"));
+    private static final byte[] OVERLOADED_BODY =
+            "{\"message\":\"etcdserver: too many requests\"}".getBytes(StandardCharsets.US_ASCII);
+
     private final Supplier<JerseyApplication> applicationSupplier;
     private final HttpRequest request;
     private final HttpResponseWriter response;
-    private final int maxBodyBytes;
-
-    /**
-     * Set to null once the request is complete, because a connection may retain its last listener
-     * for days.
-     */
-    private @Nullable ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+    private final BufferedBody body;
 
     /** The thread that writes a streaming body. Guarded by this. */
     private @Nullable Thread streamingThread;
@@ -33,46 +33,43 @@ final class JerseyRequestListener implements HttpRequestListener {
             Supplier<JerseyApplication> applicationSupplier,
             HttpRequest request,
             HttpResponseWriter response,
-            int maxBodyBytes) {
+            BufferedBody.Limit bodyLimit) {
         this.applicationSupplier = applicationSupplier;
         this.request = request;
         this.response = response;
-        this.maxBodyBytes = maxBodyBytes;
+        this.body = new BufferedBody(request, response, bodyLimit);
     }
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
-        ByteArrayOutputStream buffer = requireNonNull(body);
-        buffer.write(bytes, offset, Math.min(length, maxBodyBytes + 1 - buffer.size()));
+        body.add(bytes, offset, length);
     }
 
     @Override
     public void onRequestEnd() {
-        RawRequest rawRequest = new RawRequest(request, requireNonNull(body).toByteArray());
-        body = null;
+        if (body.isOverloaded()) {
+            response.send(OVERLOADED, OVERLOADED_BODY);
+            return;
+        }
+        RawRequest rawRequest = new RawRequest(request, body.take(), body.receivedBytes());
         applicationSupplier.get().handle(rawRequest, response).ifPresent(this::startStreaming);
     }
 
-    private synchronized void startStreaming(StreamingBody streamingBody) {
+    private void startStreaming(StreamingBody streamingBody) {
+        response.reserveRequestBytes(0);
         response.flushHead();
+        startThread(streamingBody);
+    }
+
+    private synchronized void startThread(StreamingBody streamingBody) {
         streamingThread =
                 Thread.ofVirtual()
                         .name("streaming-body")
-                        .unstarted(() -> writeStreamingBody(streamingBody));
+                        .unstarted(() -> streamingBody.writeAndEnd(response));
         if (cancelled) {
             streamingThread.interrupt();
         }
         streamingThread.start();
-    }
-
-    private void writeStreamingBody(StreamingBody streamingBody) {
-        try (streamingBody) {
-            streamingBody.write(response::write);
-        } catch (InterruptedException e) {
-            // The client has disconnected.
-        } finally {
-            response.end();
-        }
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.quorate.api.jersey;
 
+import io.quorate.api.common.LogFields;
+import io.quorate.api.http.HttpResponseWriter;
+
 import java.util.function.Consumer;
 
 /**
@@ -19,4 +22,25 @@ public interface StreamingBody extends AutoCloseable {
     /** Releases resources. Always called, even if nothing was written. */
     @Override
     void close();
+
+    /**
+     * Writes and closes this body, and ends a response that has begun. If writing fails, the
+     * response is aborted, so that the client cannot mistake it for a complete one.
+     */
+    default void writeAndEnd(HttpResponseWriter response) {
+        try (StreamingBody body = this) {
+            body.write(response::write);
+        } catch (InterruptedException e) {
+            // The client has disconnected.
+        } catch (RuntimeException e) {
+            System.getLogger("io.quorate.api.jersey")
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "aborted a response",
+                            LogFields.of("error", String.valueOf(e.getMessage())));
+            response.resetStream();
+            return;
+        }
+        response.end();
+    }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
@@ -14,6 +15,8 @@ import jakarta.ws.rs.GET;
 import jakarta.ws.rs.PUT;
 import jakarta.ws.rs.Path;
 import jakarta.ws.rs.PathParam;
+import jakarta.ws.rs.container.ContainerRequestContext;
+import jakarta.ws.rs.core.Context;
 import jakarta.ws.rs.core.Response;
 
 import org.junit.jupiter.api.AfterEach;
@@ -66,8 +69,10 @@ class JerseyHandlerTest {
 
         @PUT
         @Path("{name}")
-        public Response put(String body) {
-            return Response.status(201).header("X-Length", body.length()).build();
+        public Response put(@Context ContainerRequestContext request, String body) {
+            RawRequest raw = RawRequest.of(request);
+            Object length = raw.isBodyTooLarge() ? "discarded " + raw.bodyBytes() : body.length();
+            return Response.status(201).header("X-Length", length).build();
         }
 
         @GET
@@ -99,7 +104,11 @@ class JerseyHandlerTest {
                 HttpListener.start(
                         MemberUrl.parse("http://127.0.0.1:0"),
                         HttpRouting.builder(),
-                        Optional.of(new JerseyHandler("/items", 5, this::resources)),
+                        Optional.of(
+                                new JerseyHandler(
+                                        "/items",
+                                        request -> new BufferedBody.Limit(5, 1),
+                                        this::resources)),
                         Optional.empty(),
                         false,
                         config -> {});
@@ -176,7 +185,7 @@ class JerseyHandlerTest {
             connection.send("PUT /items/a{b}?q=|", "body");
             assertEquals("201 4", connection.readStatusAndHeader("X-Length"));
             connection.send("PUT /items/a", "a longer body");
-            assertEquals("201 6", connection.readStatusAndHeader("X-Length"));
+            assertEquals("201 discarded 13", connection.readStatusAndHeader("X-Length"));
             connection.send("GET /items/a/b", "");
             assertEquals("404 0", connection.readStatusAndHeader("Content-Length"));
         }

@@ -146,7 +146,10 @@ final class ClientServices {
 
     private HttpHandler createGateway() {
         return new GrpcGateway(
-                services, maxMessageBytes(config.limits()), this::hasUnusedCertificateUser);
+                services,
+                maxMessageBytes(config.limits()),
+                node.memory().requests(),
+                this::hasUnusedCertificateUser);
     }
 
     private ExtensionHost createExtensionHost(HttpExtensions extensions) {
@@ -154,7 +157,12 @@ final class ClientServices {
                 node,
                 metrics,
                 policies,
-                () -> new GrpcGateway(services, maxMessageBytes(config.limits()), request -> false),
+                () ->
+                        new GrpcGateway(
+                                services,
+                                maxMessageBytes(config.limits()),
+                                node.memory().requests(),
+                                request -> false),
                 config.auth().bcryptCost(),
                 certificateUserMapper(),
                 extensions::serverInfo);

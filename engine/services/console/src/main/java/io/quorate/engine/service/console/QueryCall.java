@@ -1,5 +1,7 @@
 package io.quorate.engine.service.console;
 
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
@@ -8,9 +10,10 @@ import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.JsonEncoder;
 import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.model.EtcdError;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * The HTTP exchange of one query. The query runs on its own thread, so that the connection keeps
@@ -18,14 +21,24 @@ import java.nio.charset.StandardCharsets;
  */
 final class QueryCall implements HttpRequestListener {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.console");
-    private static final int MAX_BODY_BYTES = 256 << 10;
+
+    /** A body of many small objects grows most when it is parsed. */
+    private static final BufferedBody.Limit BODY_LIMIT = new BufferedBody.Limit(256 << 10, 24);
+
+    /** The memory that a query may use without a reservation, and the size of a response chunk. */
+    private static final int SMALL_BYTES = 32 << 10;
+
     private static final ResponseHead OK = new ResponseHead(200, JsonEncoder.CONTENT_TYPE);
 
     private final QueryDispatcher dispatcher;
     private final QueryHandler handler;
     private final HttpRequest request;
     private final HttpResponseWriter responseWriter;
-    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private final BufferedBody body;
+
+    // Confined to the query thread.
+    private long usedBytes;
+    private long reservedBytes;
 
     /**
      * Cancellation sets this flag instead of interrupting the query thread, because an interrupt
@@ -42,11 +55,12 @@ final class QueryCall implements HttpRequestListener {
         this.handler = handler;
         this.request = request;
         this.responseWriter = responseWriter;
+        this.body = new BufferedBody(request, responseWriter, BODY_LIMIT);
     }
 
     @Override
     public void onBody(byte[] bytes, int offset, int length) {
-        body.write(bytes, offset, Math.min(length, MAX_BODY_BYTES + 1 - body.size()));
+        body.add(bytes, offset, length);
     }
 
     @Override
@@ -56,24 +70,53 @@ final class QueryCall implements HttpRequestListener {
 
     private void respond() {
         try {
-            if (body.size() > MAX_BODY_BYTES) {
+            if (body.isTooLarge()) {
                 throw new ConsoleException(
                         400, "request is too large; use etcdctl for keys of this size");
             }
-            QueryArguments arguments = QueryArguments.parse(body.toString(StandardCharsets.UTF_8));
-            responseWriter.send(
-                    OK, dispatcher.dispatch(handler, request, arguments, () -> cancelled));
+            if (body.isOverloaded()) throw ConsoleException.of(EtcdError.OVERLOADED);
+            QueryArguments arguments =
+                    QueryArguments.parse(new String(body.take(), StandardCharsets.UTF_8));
+            send(dispatcher.dispatch(handler, request, arguments, () -> cancelled, this::reserve));
         } catch (ConsoleException consoleError) {
             consoleError.sendTo(responseWriter);
         } catch (RuntimeException e) {
             LOG.log(System.Logger.Level.WARNING, "console query failed", e);
             new ConsoleException(500, "internal error; see the server log").sendTo(responseWriter);
+        } finally {
+            dispatcher.responsesPool().release(reservedBytes);
         }
+    }
+
+    /** Does not wait, because the query holds the time slice of all queries. */
+    private void reserve(long bytes) {
+        usedBytes += bytes;
+        if (usedBytes <= SMALL_BYTES) return;
+        MemoryPool pool = dispatcher.responsesPool();
+        if (pool.usedBytes() - reservedBytes > pool.capacityBytes() / 2) {
+            pool.recordRejection();
+            throw ConsoleException.of(EtcdError.OVERLOADED);
+        }
+        pool.forceAcquire(usedBytes - reservedBytes);
+        reservedBytes = usedBytes;
+    }
+
+    private void send(byte[] json) {
+        if (json.length <= SMALL_BYTES) {
+            responseWriter.send(OK, json);
+            return;
+        }
+        responseWriter.begin(OK);
+        for (int from = 0; from < json.length; from += SMALL_BYTES) {
+            responseWriter.write(
+                    Arrays.copyOfRange(json, from, Math.min(json.length, from + SMALL_BYTES)));
+        }
+        responseWriter.end();
     }
 
     @Override
     public void onWritable() {
-        // The response is sent in a single write.
+        // A slow client blocks the query thread instead.
     }
 
     @Override

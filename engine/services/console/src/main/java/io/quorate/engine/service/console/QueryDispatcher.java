@@ -1,6 +1,7 @@
 package io.quorate.engine.service.console;
 
 import io.grpc.Grpc;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.engine.service.console.query.ConsoleException;
@@ -29,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /** Runs console queries with authentication, rate limiting and audit logging. Thread-safe. */
 final class QueryDispatcher {
@@ -46,6 +48,7 @@ final class QueryDispatcher {
      * Runs a query.
      *
      * @param cancelled whether the browser has abandoned the request
+     * @param reserveMemory see {@link QueryBudget#chargeMemory}
      * @return the JSON response body
      * @throws ConsoleException for any failure other than an internal error
      */
@@ -53,9 +56,10 @@ final class QueryDispatcher {
             QueryHandler handler,
             HttpRequest request,
             QueryArguments arguments,
-            BooleanSupplier cancelled) {
+            BooleanSupplier cancelled,
+            LongConsumer reserveMemory) {
         Caller caller = Caller.ANONYMOUS;
-        try (QueryBudget budget = new QueryBudget(throttle, cancelled)) {
+        try (QueryBudget budget = new QueryBudget(throttle, cancelled, reserveMemory)) {
             caller = authenticate(request);
             AuthState auth = auth();
             auth.requireUser(caller);
@@ -83,6 +87,10 @@ final class QueryDispatcher {
             audit(request, arguments, caller, consoleError.status, consoleError.getMessage());
             throw consoleError;
         }
+    }
+
+    MemoryPool responsesPool() {
+        return host.node().memory().responses();
     }
 
     private AuthState auth() {

@@ -1,6 +1,8 @@
 package io.quorate.engine.service.v2;
 
+import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.JerseyHandler;
 import io.quorate.api.jersey.ResourceSet;
 import io.quorate.engine.auth.Passwords;
@@ -21,6 +23,7 @@ import io.quorate.engine.service.v2.keys.KeysResource;
 import io.quorate.engine.service.v2.protocol.AuditFilter;
 import io.quorate.engine.service.v2.protocol.FormParameters;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
+import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 
 import java.security.cert.X509Certificate;
@@ -60,8 +63,14 @@ public final class V2Api {
             RequestPolicies policies) {
         return new JerseyHandler(
                 PATH,
-                FormParameters.MAX_FORM_BYTES,
+                request -> bodyLimit(request, member),
                 () -> createResources(member, bcryptCost, certificateUsers, policies));
+    }
+
+    private static BufferedBody.Limit bodyLimit(HttpRequest request, LocalMember member) {
+        return request.path().startsWith(KeyRequest.PREFIX)
+                ? FormParameters.bodyLimit(member.node().maxRequestBytes())
+                : JsonResponses.BODY_LIMIT;
     }
 
     private static ResourceSet createResources(

@@ -113,9 +113,13 @@ public final class TestMember implements AutoCloseable {
         public HttpRequestListener requestListener;
         public ResponseHead head;
 
-        /** Returns the body of a non-streaming response. */
+        /** Returns the body of a response that is complete. */
         public String body() {
-            return chunks.remove();
+            var body = new StringBuilder(chunks.remove());
+            for (String chunk = chunks.poll();
+                    chunk != null && !chunk.equals("END");
+                    chunk = chunks.poll()) body.append(chunk);
+            return body.toString();
         }
 
         public String nextChunk() throws InterruptedException {

@@ -14,6 +14,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.gateway.GrpcGateway;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpRequest;
@@ -110,7 +111,10 @@ final class GatewayAuthorizationTest {
                             Passwords.MIN_COST));
     private final GrpcGateway gateway =
             new GrpcGateway(
-                    server.services, ServiceSettings.DEFAULT_MAX_REQUEST_BYTES, request -> false);
+                    server.services,
+                    ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
+                    MemoryPool.unlimited("requests"),
+                    request -> false);
 
     @AfterEach
     void stop() {

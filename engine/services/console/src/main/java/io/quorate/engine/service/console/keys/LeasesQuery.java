@@ -47,6 +47,7 @@ public record LeasesQuery(Node node) implements QueryHandler {
                 budget.tryStep()
                         ? node.state().leases().stream().mapToLong(Lease::id).sorted().toArray()
                         : new long[0];
+        budget.chargeMemory((long) Long.BYTES * ids.length);
         List<VisibleLease> visibleLeases = new ArrayList<>();
         int position = Math.clamp(context.arguments().number("from"), 0, ids.length);
         for (;

@@ -53,9 +53,14 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
 
     private QueueList findQueues(VisibleKeys keys, QueryBudget budget) {
         Map<byte[], Queue> queues = new TreeMap<>(Arrays::compareUnsigned);
-        for (Lease lease : budget.tryStep() ? state.leases() : List.<Lease>of()) {
-            String id = Long.toString(lease.id(), 16);
-            for (byte[] key : state.leaseKeys(lease.id())) {
+        long[] leaseIds =
+                budget.tryStep()
+                        ? state.leases().stream().mapToLong(Lease::id).toArray()
+                        : new long[0];
+        budget.chargeMemory((long) Long.BYTES * leaseIds.length);
+        for (long leaseId : leaseIds) {
+            String id = Long.toString(leaseId, 16);
+            for (byte[] key : state.leaseKeys(leaseId)) {
                 if (queues.size() == MAX_QUEUES || !budget.tryStep()) {
                     return new QueueList(List.copyOf(queues.values()), false);
                 }

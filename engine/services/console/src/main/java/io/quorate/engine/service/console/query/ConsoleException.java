@@ -36,7 +36,7 @@ public final class ConsoleException extends RuntimeException {
                 switch (error) {
                     case USER_EMPTY, USER_NOT_FOUND, INVALID_AUTH_TOKEN, AUTH_OLD_REVISION -> 401;
                     case PERMISSION_DENIED -> 403;
-                    case TOO_MANY_REQUESTS -> 429;
+                    case TOO_MANY_REQUESTS, OVERLOADED -> 429;
                     default -> 503;
                 };
         return new ConsoleException(status, error.message());

@@ -2,6 +2,7 @@ package io.quorate.engine.service.console.query;
 
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /**
  * Limits the processing time, bytes read and response size of one query. An expensive query calls
@@ -15,8 +16,12 @@ public final class QueryBudget implements AutoCloseable {
     static final long MAX_RESPONSE_BYTES = 1 << 20;
     private static final long MAX_ELAPSED_NANOS = Duration.ofSeconds(5).toNanos();
 
+    /** A response exists as objects, as a string of base64, and as bytes. */
+    private static final int RESPONSE_EXPANSION = 4;
+
     private final QueryThrottle throttle;
     private final BooleanSupplier cancelled;
+    private final LongConsumer reserveMemory;
     private boolean holdsThrottle;
     private boolean timeExhausted;
     private long startNanos;
@@ -28,8 +33,11 @@ public final class QueryBudget implements AutoCloseable {
      * Creates a budget.
      *
      * @param cancelled whether the browser has abandoned the request
+     * @param reserveMemory reserves more bytes of heap, or throws {@link ConsoleException}
      */
-    public QueryBudget(QueryThrottle throttle, BooleanSupplier cancelled) {
+    public QueryBudget(
+            QueryThrottle throttle, BooleanSupplier cancelled, LongConsumer reserveMemory) {
+        this.reserveMemory = reserveMemory;
         this.throttle = throttle;
         this.cancelled = cancelled;
     }
@@ -70,8 +78,18 @@ public final class QueryBudget implements AutoCloseable {
 
     /** Charges bytes added to the response to the budget, and returns them. */
     public byte[] chargeResponse(byte[] bytes) {
+        chargeMemory((long) RESPONSE_EXPANSION * bytes.length);
         responseBytes += bytes.length;
         return bytes;
+    }
+
+    /**
+     * Reserves heap until the response has been sent.
+     *
+     * @throws ConsoleException if the member has no memory to spare
+     */
+    public void chargeMemory(long bytes) {
+        reserveMemory.accept(bytes);
     }
 
     /**

@@ -105,7 +105,7 @@ class KeyQueriesTest {
         return new QueryContext(
                 new QueryArguments(fields),
                 new ConsoleUser(alice, state.auth()),
-                new QueryBudget(throttle, () -> false));
+                new QueryBudget(throttle, () -> false, bytes -> {}));
     }
 
     private List<String> listKeysRecursively(String prefix) {

@@ -14,7 +14,7 @@ class QueryBudgetTest {
     private final AtomicLong clock = new AtomicLong();
     private final AtomicBoolean cancelled = new AtomicBoolean();
     private final QueryThrottle throttle = new QueryThrottle(clock::get, clock::addAndGet);
-    private final QueryBudget budget = new QueryBudget(throttle, cancelled::get);
+    private final QueryBudget budget = new QueryBudget(throttle, cancelled::get, bytes -> {});
 
     @Test
     void queryRunsAtQuarterDutyCycleUntilBudgetIsExhausted() {
@@ -30,7 +30,7 @@ class QueryBudgetTest {
     @Test
     void shortQueriesShareTheSameDutyCycle() {
         for (int i = 0; i < 100; i++) {
-            try (QueryBudget shortQuery = new QueryBudget(throttle, cancelled::get)) {
+            try (QueryBudget shortQuery = new QueryBudget(throttle, cancelled::get, bytes -> {})) {
                 assertTrue(shortQuery.tryStep());
                 assertEquals(i * 4000, clock.getAndAdd(1000));
             }

@@ -5,7 +5,9 @@ import io.quorate.api.common.JsonWriter;
 import io.quorate.engine.state.model.Caller;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Reads and writes users and roles in etcd's JSON formats, both for the v2 store and for clients.
@@ -193,11 +195,12 @@ public final class AccountJson {
     }
 
     /** Writes a user with the full definitions of its roles. */
-    static void write(V2User user, List<V2Role> roles, JsonWriter json) {
+    static void write(V2User user, Stream<V2Role> roles, JsonWriter json) {
+        Iterator<V2Role> remainingRoles = roles.iterator();
         json.beginObject().name("user").value(user.name());
-        if (!roles.isEmpty()) {
+        if (remainingRoles.hasNext()) {
             json.name("roles").beginArray();
-            roles.forEach(role -> write(role, json));
+            remainingRoles.forEachRemaining(role -> write(role, json));
             json.endArray();
         }
         json.endObject();

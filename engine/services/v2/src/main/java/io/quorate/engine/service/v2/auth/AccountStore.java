@@ -6,19 +6,22 @@ import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Command.Precondition;
+import io.quorate.engine.v2store.V2Cursor;
 import io.quorate.engine.v2store.V2Node;
+import io.quorate.engine.v2store.V2NodeVisitor;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreEvent;
 
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The users and roles of the v2 API. They are kept in the v2 store with etcd's paths and formats:
@@ -59,9 +62,9 @@ public final class AccountStore {
                 .map(keyNode -> AccountJson.parseUser(keyNode.value()));
     }
 
-    /** Returns the roles of a user, without missing and inactive ones. */
-    List<V2Role> activeRoles(V2User user) {
-        return user.roles().stream().map(this::activeRole).flatMap(Optional::stream).toList();
+    /** Returns the roles of a user, without missing and inactive ones. They are parsed lazily. */
+    Stream<V2Role> activeRoles(V2User user) {
+        return user.roles().stream().map(this::activeRole).flatMap(Optional::stream);
     }
 
     private Optional<V2Role> activeRole(String name) {
@@ -87,9 +90,9 @@ public final class AccountStore {
         return name.contains("/") ? Optional.empty() : findKey(directory + name);
     }
 
-    /** Returns all users, sorted by name. */
-    List<V2User> users() {
-        return readAll(USERS_DIRECTORY, AccountJson::parseUser);
+    /** Visits all users in order of their names. The action may block. */
+    void forEachUser(Consumer<V2User> action) {
+        forEachAccount(USERS_DIRECTORY, (name, json) -> action.accept(AccountJson.parseUser(json)));
     }
 
     Optional<V2Role> role(String name) {
@@ -99,22 +102,29 @@ public final class AccountStore {
                         .map(keyNode -> AccountJson.parseRole(keyNode.value()));
     }
 
-    /** Returns all roles, including the built-in root role, sorted by name. */
-    List<V2Role> roles() {
-        List<V2Role> roles = readAll(ROLES_DIRECTORY, AccountJson::parseRole);
-        roles.add(V2Role.ROOT);
-        roles.sort(Comparator.comparing(V2Role::name));
-        return roles;
+    /** Like {@link #forEachUser}, for all roles, including the built-in root role. */
+    void forEachRole(Consumer<V2Role> action) {
+        boolean[] rootVisited = {false};
+        forEachAccount(
+                ROLES_DIRECTORY,
+                (name, json) -> {
+                    if (!rootVisited[0] && name.compareTo(V2Role.ROOT_NAME) > 0) {
+                        rootVisited[0] = true;
+                        action.accept(V2Role.ROOT);
+                    }
+                    action.accept(AccountJson.parseRole(json));
+                });
+        if (!rootVisited[0]) action.accept(V2Role.ROOT);
     }
 
-    /** Returns the roles of a user, omitting any that do not exist. */
-    List<V2Role> roles(V2User user) {
-        return user.roles().stream().map(this::role).flatMap(Optional::stream).toList();
+    /** Returns the roles of a user, omitting any that do not exist. They are parsed lazily. */
+    Stream<V2Role> roles(V2User user) {
+        return user.roles().stream().map(this::role).flatMap(Optional::stream);
     }
 
     /** Returns the roles of anonymous clients. */
-    List<V2Role> guestRoles() {
-        return role(V2Role.GUEST_NAME).stream().toList();
+    Stream<V2Role> guestRoles() {
+        return role(V2Role.GUEST_NAME).stream();
     }
 
     private Optional<V2Node.File> findKey(String path) {
@@ -124,19 +134,21 @@ public final class AccountStore {
                 : Optional.empty();
     }
 
-    private <T> List<T> readAll(String directory, Function<String, T> parser) {
-        List<T> accounts = new ArrayList<>();
-        if (member.store().peek(directory) instanceof Found found
-                && found.node() instanceof V2Node.Directory directoryNode) {
-            directoryNode
-                    .children()
-                    .forEach((name, node) -> {
-                        if (node instanceof V2Node.File keyNode) {
-                            accounts.add(parser.apply(keyNode.value()));
-                        }
-                    });
+    private void forEachAccount(String directory, BiConsumer<String, String> nameAndJson) {
+        Optional<V2Cursor> opened = member.store().openCursor(directory);
+        if (opened.isEmpty()) return;
+        try (V2Cursor cursor = opened.get()) {
+            new V2NodeVisitor() {
+                @Override
+                public boolean enter(String path, String name, V2Node node) {
+                    if (node instanceof V2Node.File file) nameAndJson.accept(name, file.value());
+                    return false;
+                }
+
+                @Override
+                public void leave(V2Node node) {}
+            }.traverse(cursor);
         }
-        return accounts;
     }
 
     void create(V2User user, Caller caller) {

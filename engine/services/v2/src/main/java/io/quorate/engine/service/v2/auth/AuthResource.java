@@ -73,16 +73,18 @@ public final class AuthResource {
     @Path("users")
     public Response users(@Context ContainerRequestContext request) {
         authorizer.authorizeAdmin(request);
-        List<V2User> users = accounts.users();
-        JsonWriter json = JsonWriter.goCompatible().beginObject().name("users");
-        if (users.isEmpty()) {
-            json.nullValue();
-        } else {
-            json.beginArray();
-            users.forEach(user -> AccountJson.write(user, accounts.roles(user), json));
-            json.endArray();
-        }
-        return responses.jsonLine(200, json.endObject());
+        return responses.jsonLine(request, this::writeUsers);
+    }
+
+    private void writeUsers(JsonWriter json) {
+        json.beginObject().name("users");
+        boolean[] inArray = {false};
+        accounts.forEachUser(user -> {
+            if (!inArray[0]) json.beginArray();
+            inArray[0] = true;
+            AccountJson.write(user, accounts.roles(user), json);
+        });
+        (inArray[0] ? json.endArray() : json.nullValue()).endObject();
     }
 
     /** Returns a user with its roles. */
@@ -90,13 +92,16 @@ public final class AuthResource {
     @Path("users/{name}")
     public Response user(@Context ContainerRequestContext request, @PathParam("name") String name) {
         authorizer.authorizeAdmin(request);
-        V2User user =
-                accounts.user(name)
-                        .orElseThrow(() ->
-                                AccountStore.authError(404, "User " + name + " does not exist."));
-        JsonWriter json = JsonWriter.goCompatible();
-        AccountJson.write(user, accounts.roles(user), json);
-        return responses.jsonLine(200, json);
+        return responses.jsonLine(
+                request,
+                json -> {
+                    V2User user =
+                            accounts.user(name)
+                                    .orElseThrow(() ->
+                                            AccountStore.authError(
+                                                    404, "User " + name + " does not exist."));
+                    AccountJson.write(user, accounts.roles(user), json);
+                });
     }
 
     /** Creates a user, or changes its password or roles. */
@@ -171,9 +176,13 @@ public final class AuthResource {
     @Path("roles")
     public Response roles(@Context ContainerRequestContext request) {
         authorizer.authorizeAdmin(request);
-        JsonWriter json = JsonWriter.goCompatible().beginObject().name("roles").beginArray();
-        accounts.roles().forEach(role -> AccountJson.write(role, json));
-        return responses.jsonLine(200, json.endArray().endObject());
+        return responses.jsonLine(
+                request,
+                json -> {
+                    json.beginObject().name("roles").beginArray();
+                    accounts.forEachRole(role -> AccountJson.write(role, json));
+                    json.endArray().endObject();
+                });
     }
 
     /** Returns the permissions of a role. */
@@ -181,11 +190,16 @@ public final class AuthResource {
     @Path("roles/{name}")
     public Response role(@Context ContainerRequestContext request, @PathParam("name") String name) {
         authorizer.authorizeAdmin(request);
-        V2Role role =
-                accounts.role(name)
-                        .orElseThrow(() ->
-                                AccountStore.authError(404, "Role " + name + " does not exist."));
-        return responses.jsonLine(200, AccountJson.toJson(role));
+        return responses.jsonLine(
+                request,
+                json -> {
+                    V2Role role =
+                            accounts.role(name)
+                                    .orElseThrow(() ->
+                                            AccountStore.authError(
+                                                    404, "Role " + name + " does not exist."));
+                    AccountJson.write(role, json);
+                });
     }
 
     /** Creates a role, or changes its permissions. */

@@ -14,10 +14,10 @@ import jakarta.ws.rs.container.ContainerRequestContext;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Authorizes v2 API requests. Thread-safe.
@@ -92,14 +92,14 @@ public final class V2Authorizer {
     public BooleanSupplier watchPermissionCheck(
             V2RequestContext requestContext, KeyRequest request) {
         Optional<Credentials> credentials = credentials(requestContext);
-        Predicate<List<V2Role>> permissionCheck =
+        Predicate<Stream<V2Role>> permissionCheck =
                 keyPermissionCheck(request.key(), false, request.recursive());
         return () -> authorize(credentials, permissionCheck).isPresent();
     }
 
-    private static Predicate<List<V2Role>> keyPermissionCheck(
+    private static Predicate<Stream<V2Role>> keyPermissionCheck(
             String key, boolean isWrite, boolean recursive) {
-        return roles -> roles.stream().anyMatch(role -> role.allows(key, isWrite, recursive));
+        return roles -> roles.anyMatch(role -> role.allows(key, isWrite, recursive));
     }
 
     /**
@@ -109,7 +109,7 @@ public final class V2Authorizer {
      * @throws HttpStatusException if access is denied
      */
     public Caller authorizeAdmin(ContainerRequestContext request) {
-        return authorize(V2RequestContext.of(request), roles -> roles.contains(V2Role.ROOT))
+        return authorize(V2RequestContext.of(request), roles -> roles.anyMatch(V2Role.ROOT::equals))
                 .orElseThrow(() -> new HttpStatusException(401, INSUFFICIENT_CREDENTIALS));
     }
 
@@ -126,7 +126,7 @@ public final class V2Authorizer {
 
     /** Authorizes a request and records its user for the audit log. */
     private Optional<Caller> authorize(
-            V2RequestContext requestContext, Predicate<List<V2Role>> permissionCheck) {
+            V2RequestContext requestContext, Predicate<Stream<V2Role>> permissionCheck) {
         Optional<Credentials> credentials = credentials(requestContext);
         Optional<Caller> caller = authorize(credentials, permissionCheck);
         if (credentials.isPresent()) {
@@ -141,10 +141,10 @@ public final class V2Authorizer {
      * Returns the caller to act as, or empty if access is denied.
      *
      * @param credentials empty for an anonymous client
-     * @param permissionCheck whether a list of v2 roles grants the access
+     * @param permissionCheck whether the v2 roles grant the access
      */
     private Optional<Caller> authorize(
-            Optional<Credentials> credentials, Predicate<List<V2Role>> permissionCheck) {
+            Optional<Credentials> credentials, Predicate<Stream<V2Role>> permissionCheck) {
         AuthState v3Auth = member.node().state().auth();
         boolean v2AuthEnabled = accounts.isEnabled();
         if (!v2AuthEnabled && !v3Auth.enabled()) {
@@ -152,7 +152,7 @@ public final class V2Authorizer {
         }
         if (v2AuthEnabled) {
             boolean isGuest = credentials.isEmpty() && !v3Auth.enabled();
-            Optional<List<V2Role>> roles =
+            Optional<Stream<V2Role>> roles =
                     isGuest
                             ? Optional.of(accounts.guestRoles())
                             : credentials.flatMap(this::authenticateV2User);
@@ -195,7 +195,7 @@ public final class V2Authorizer {
     }
 
     /** Returns the roles of a v2 user; empty if the user is unknown or the password is wrong. */
-    private Optional<List<V2Role>> authenticateV2User(Credentials credentials) {
+    private Optional<Stream<V2Role>> authenticateV2User(Credentials credentials) {
         return accounts.activeUser(credentials.name)
                 .filter(user ->
                         passwordMatches(

@@ -12,7 +12,8 @@ import io.quorate.engine.state.model.EtcdError;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /** Applies the rate limits to key requests. Watches are exempt. */
 public final class KeyRateLimiter {
@@ -27,16 +28,20 @@ public final class KeyRateLimiter {
     /**
      * Runs a request once the limiter admits it.
      *
+     * @param handler receives a callback to which it reports the bytes of a streamed response as
+     *     they are sent
      * @throws KeyException if the limiter rejects it
      */
     KeyResponse runWithPermit(
-            V2RequestContext requestContext, KeyRequest request, Supplier<KeyResponse> handler) {
-        if (limiter.isEmpty()) return handler.get();
+            V2RequestContext requestContext,
+            KeyRequest request,
+            Function<LongConsumer, KeyResponse> handler) {
+        if (limiter.isEmpty()) return handler.apply(bytes -> {});
         RequestInfo info = new KeyRequestInfo(member, requestContext.user(), request);
         try (Permit permit =
                 limiter.get().acquire(info).orElseThrow(KeyRateLimiter::tooManyRequests)) {
-            KeyResponse response = handler.get();
-            permit.recordResponse(response.json().length());
+            KeyResponse response = handler.apply(permit::recordResponse);
+            permit.recordResponse(response.json().length);
             return response;
         }
     }
@@ -59,7 +64,7 @@ public final class KeyRateLimiter {
         }
     }
 
-    /** Returns the error that an overloaded member also reports. */
+    /** Returns the error that etcd reports when it limits requests. */
     private static KeyException tooManyRequests() {
         return KeyException.ofRequestError(
                 RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());

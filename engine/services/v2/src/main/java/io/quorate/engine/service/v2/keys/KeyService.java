@@ -1,16 +1,24 @@
 package io.quorate.engine.service.v2.keys;
 
+import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
+import io.quorate.engine.service.v2.protocol.LargeBody;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
+import io.quorate.engine.v2store.V2Cursor;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2StoreEvent;
+
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Reads, writes and watches keys with authorization and rate limiting, for both {@link
@@ -21,34 +29,67 @@ public final class KeyService {
     private final LocalMember member;
     private final V2Authorizer authorizer;
     private final KeyRateLimiter limiter;
+    private final MemoryPool responses;
 
     public KeyService(LocalMember member, V2Authorizer authorizer, KeyRateLimiter limiter) {
         this.member = member;
         this.authorizer = authorizer;
         this.limiter = limiter;
+        this.responses = member.node().memory().responses();
     }
 
     KeyResponse read(V2RequestContext requestContext, KeyRequest request) {
         authorizer.authorizeKey(requestContext, request, false);
-        return limiter.runWithPermit(requestContext, request, () -> readFromStore(request));
+        boolean headOnly = requestContext.head().method().equals("HEAD");
+        return limiter.runWithPermit(
+                requestContext, request, sent -> readFromStore(request, headOnly, sent));
     }
 
-    private KeyResponse readFromStore(KeyRequest request) {
+    private KeyResponse readFromStore(KeyRequest request, boolean headOnly, LongConsumer sent) {
         if (request.quorum()) member.awaitLinearizable();
+        while (true) {
+            Optional<KeyResponse> response =
+                    readIfSmall(request, headOnly).or(() -> readLarge(request, sent));
+            if (response.isPresent()) return response.get();
+        }
+    }
+
+    private Optional<KeyResponse> readIfSmall(KeyRequest request, boolean headOnly) {
         return switch (member.store().get(request.path())) {
-            case Found found ->
-                    new KeyResponse(
-                            200,
-                            found.index(),
-                            KeyJson.encodeGet(found, request.recursive(), request.nowNanos()));
+            case Found(var path, var node, long index) ->
+                    KeyJson.encodeIfSmall(json ->
+                                    KeyJson.writeGet(
+                                            new V2Cursor(path, node), request, responses, json))
+                            .or(() -> headOnly ? Optional.of(new byte[0]) : Optional.empty())
+                            .map(json -> new KeyResponse(200, index, json));
             case Rejection rejection -> throw KeyException.of(rejection);
         };
+    }
+
+    /** Waits for memory, and then opens a cursor. Returns empty if the node no longer exists. */
+    private Optional<KeyResponse> readLarge(KeyRequest request, LongConsumer sent) {
+        LargeBody body = LargeBody.reserve(responses, LargeBody.BUFFER_BYTES);
+        Optional<V2Cursor> opened = member.store().openCursor(request.path());
+        if (opened.isEmpty()) body.close();
+        return opened.map(cursor -> {
+            Consumer<JsonWriter> content =
+                    json -> KeyJson.writeGet(cursor, request, responses, json);
+            return new KeyResponse(
+                    200,
+                    cursor.index(),
+                    body.withContent(out -> stream(content, out, sent), cursor::close));
+        });
+    }
+
+    private static void stream(
+            Consumer<JsonWriter> content, Consumer<byte[]> out, LongConsumer sent) {
+        KeyJson.stream(content, out.andThen(chunk -> sent.accept(chunk.length)));
     }
 
     WatchBody watch(V2RequestContext requestContext, KeyRequest request) {
         authorizer.authorizeKey(requestContext, request, false);
         return WatchBody.start(
-                member.store(), request, authorizer.watchPermissionCheck(requestContext, request));
+                member, request, authorizer.watchPermissionCheck(requestContext, request));
     }
 
     KeyResponse write(V2RequestContext requestContext, KeyRequest request, V2Command command) {
@@ -56,16 +97,25 @@ public final class KeyService {
         return limiter.runWithPermit(
                 requestContext,
                 request,
-                () -> toResponse(request, member.propose(command, caller)));
+                sent -> toResponse(request, member.propose(command, caller), sent));
     }
 
-    private static KeyResponse toResponse(KeyRequest request, V2Result result) {
+    private KeyResponse toResponse(KeyRequest request, V2Result result, LongConsumer sent) {
         return switch (result) {
             case V2StoreEvent event -> {
                 // The response to a deletion always includes the nodes, even with noValueOnSuccess.
                 boolean omitNodes = request.noValueOnSuccess() && event.node() != null;
                 int status = event.isCreation() ? 201 : 200;
-                yield new KeyResponse(status, event.index(), KeyJson.encodeEvent(event, omitNodes));
+                Consumer<JsonWriter> content = json -> KeyJson.writeEvent(event, omitNodes, json);
+                Optional<byte[]> small = KeyJson.encodeIfSmall(content);
+                if (small.isPresent()) yield new KeyResponse(status, event.index(), small.get());
+                // The write has happened, so its response can neither wait nor be rejected.
+                LargeBody body =
+                        LargeBody.charge(responses, LargeBody.BUFFER_BYTES + event.memoryBytes());
+                yield new KeyResponse(
+                        status,
+                        event.index(),
+                        body.withContent(out -> stream(content, out, sent), () -> {}));
             }
             case Rejection rejection -> throw KeyException.of(rejection);
             case V2Result other -> throw new IllegalStateException("unexpected result " + other);

@@ -39,7 +39,7 @@ public final class KeysFastPath implements FastPath {
         V2RequestContext call = new V2RequestContext(request);
         KeyResponse response;
         try {
-            KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
+            KeyRequest keyRequest = KeyRequest.of(call, member);
             if (keyRequest.isWatch()) return false;
             response = serve(call, keyRequest);
         } catch (KeyException failure) {

@@ -36,13 +36,10 @@ public final class KeysResource {
     @GET
     public Response get(@Context ContainerRequestContext request) {
         V2RequestContext call = V2RequestContext.of(request);
-        KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
+        KeyRequest keyRequest = KeyRequest.of(call, member);
         if (!keyRequest.isWatch()) return keyService.read(call, keyRequest).toJaxRs(member).build();
         WatchBody watchBody = keyService.watch(call, keyRequest);
-        return new KeyResponse(200, watchBody.startIndex(), "")
-                .toJaxRs(member)
-                .entity(watchBody)
-                .build();
+        return new KeyResponse(200, watchBody.startIndex(), watchBody).toJaxRs(member).build();
     }
 
     /** Sets, creates, updates or compare-and-swaps a key. */
@@ -64,7 +61,7 @@ public final class KeysResource {
     }
 
     private Response write(V2RequestContext call, Function<KeyRequest, V2Command> toCommand) {
-        KeyRequest keyRequest = KeyRequest.of(call, member.epochNanos());
+        KeyRequest keyRequest = KeyRequest.of(call, member);
         return keyService
                 .write(call, keyRequest, toCommand.apply(keyRequest))
                 .toJaxRs(member)

@@ -1,15 +1,16 @@
 package io.quorate.engine.service.v2.keys;
 
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.jersey.StreamingBody;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
+import io.quorate.engine.service.v2.protocol.LargeBody;
+import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.v2store.V2Result.Rejection;
-import io.quorate.engine.v2store.V2Store;
-import io.quorate.engine.v2store.V2StoreEvent;
 import io.quorate.engine.v2store.V2Watcher;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Optional;
+import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -19,34 +20,65 @@ import java.util.function.Consumer;
  * events.
  */
 final class WatchBody implements StreamingBody {
+    /** The heap of a watcher, its waiting thread and a small event, without its key. */
+    private static final int WATCHER_BYTES = 8 << 10;
+
+    /** An event of this size is sent without a reservation in the responses pool. */
+    private static final int SMALL_EVENT_BYTES = 1 << 10;
+
+    /** The bytes of strings and buffers per byte of an event while it is encoded. */
+    private static final int ENCODING_EXPANSION = 8;
+
+    private static final Duration MAX_WAIT = Duration.ofSeconds(30);
+
     private final V2Watcher watcher;
     private final Semaphore wakeups;
     private final BooleanSupplier mayRead;
+    private final MemoryBudget memory;
+    private final long chargedBytes;
 
-    private WatchBody(V2Watcher watcher, Semaphore wakeups, BooleanSupplier mayRead) {
+    private WatchBody(
+            V2Watcher watcher,
+            Semaphore wakeups,
+            BooleanSupplier mayRead,
+            MemoryBudget memory,
+            long chargedBytes) {
         this.watcher = watcher;
         this.wakeups = wakeups;
         this.mayRead = mayRead;
+        this.memory = memory;
+        this.chargedBytes = chargedBytes;
     }
 
     /**
      * Starts a watch.
      *
      * @param mayRead whether the client may still read the key; checked before each event
-     * @throws KeyException if the requested index is no longer in the event history
+     * @throws KeyException if the requested index is no longer in the event history, or on overload
      */
-    static WatchBody start(V2Store store, KeyRequest request, BooleanSupplier mayRead) {
+    static WatchBody start(LocalMember member, KeyRequest request, BooleanSupplier mayRead) {
+        MemoryBudget memory = member.node().memory();
+        // The key and the path are both retained.
+        long bytes = WATCHER_BYTES + 2L * Character.BYTES * request.path().length();
+        if (!memory.connections().tryAcquire(bytes)) {
+            memory.connections().recordRejection();
+            throw KeyException.overloaded();
+        }
         Semaphore wakeups = new Semaphore(0);
         var result =
-                store.watch(
-                        request.path(),
-                        request.recursive(),
-                        request.stream(),
-                        request.waitIndex(),
-                        wakeups::release);
+                member.store()
+                        .watch(
+                                request.path(),
+                                request.recursive(),
+                                request.stream(),
+                                request.waitIndex(),
+                                wakeups::release);
         return switch (result) {
-            case V2Watcher watcher -> new WatchBody(watcher, wakeups, mayRead);
-            case Rejection rejection -> throw KeyException.of(rejection);
+            case V2Watcher watcher -> new WatchBody(watcher, wakeups, mayRead, memory, bytes);
+            case Rejection rejection -> {
+                memory.connections().release(bytes);
+                throw KeyException.of(rejection);
+            }
         };
     }
 
@@ -65,19 +97,41 @@ final class WatchBody implements StreamingBody {
     /** Sends the pending events and returns whether the response is complete. */
     private boolean sendPending(Consumer<byte[]> out) {
         boolean watcherEnded = watcher.isEnded();
-        for (Optional<V2StoreEvent> next = watcher.poll();
-                next.isPresent();
-                next = watcher.poll()) {
-            if (!mayRead.getAsBoolean()) {
-                return true;
-            }
-            out.accept(KeyJson.encodeEvent(next.get(), false).getBytes(StandardCharsets.UTF_8));
+        for (long bytes = watcher.nextEventBytes(); bytes > 0; bytes = watcher.nextEventBytes()) {
+            if (!reserveAndSendNext(bytes, out)) return true;
         }
         return watcherEnded;
+    }
+
+    /**
+     * Sends the next event. It stays queued while this method waits for memory, so that the store
+     * can discard it.
+     *
+     * @return false if the watch must end
+     */
+    private boolean reserveAndSendNext(long eventBytes, Consumer<byte[]> out) {
+        if (eventBytes <= SMALL_EVENT_BYTES) return sendNext(out);
+        MemoryPool pool = memory.responses();
+        long bytes = eventBytes + Math.min(LargeBody.BUFFER_BYTES, ENCODING_EXPANSION * eventBytes);
+        if (!pool.acquire(bytes, MAX_WAIT)) return false;
+        try {
+            return sendNext(out);
+        } finally {
+            pool.release(bytes);
+        }
+    }
+
+    private boolean sendNext(Consumer<byte[]> out) {
+        if (!mayRead.getAsBoolean()) return false;
+        watcher.poll()
+                .ifPresent(event ->
+                        KeyJson.stream(json -> KeyJson.writeEvent(event, false, json), out));
+        return true;
     }
 
     @Override
     public void close() {
         watcher.close();
+        memory.connections().release(chargedBytes);
     }
 }

@@ -1,6 +1,9 @@
 package io.quorate.engine.service.v2.protocol;
 
+import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
+import io.quorate.api.jersey.RawRequest;
+import io.quorate.engine.state.model.EtcdError;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -13,7 +16,32 @@ import java.util.Set;
  * precedence over the query, and the first of several values wins.
  */
 public final class FormParameters {
-    public static final int MAX_FORM_BYTES = 10 << 20;
+    private static final int MAX_FORM_BYTES = 10 << 20;
+
+    /** Room in a form for the parameters that are not part of the proposal. */
+    private static final int FORM_OVERHEAD_BYTES = 4 << 10;
+
+    /** A form exists as bytes, as a string, as decoded values, and as a proposal. */
+    private static final int FORM_EXPANSION = 4;
+
+    /** Other parameters are validated but not kept, because a form can have millions. */
+    private static final Set<String> NAMES =
+            Set.of(
+                    "dir",
+                    "noValueOnSuccess",
+                    "prevExist",
+                    "prevIndex",
+                    "prevValue",
+                    "quorum",
+                    "recursive",
+                    "refresh",
+                    "sorted",
+                    "stream",
+                    "ttl",
+                    "value",
+                    "wait",
+                    "waitIndex");
+
     private static final String FORM_CONTENT_TYPE = "application/x-www-form-urlencoded";
     private static final Set<String> METHODS_WITH_FORM = Set.of("PUT", "POST", "PATCH");
 
@@ -37,16 +65,22 @@ public final class FormParameters {
 
     private FormParameters() {}
 
+    /** Returns a limit that admits the largest proposal, even if every byte is percent-encoded. */
+    public static BufferedBody.Limit bodyLimit(int maxRequestBytes) {
+        long maxBytes = 3L * maxRequestBytes + FORM_OVERHEAD_BYTES;
+        return new BufferedBody.Limit((int) Math.min(maxBytes, MAX_FORM_BYTES), FORM_EXPANSION);
+    }
+
     /**
      * Parses the parameters of a request.
      *
-     * @throws KeyException if the form or the query is malformed
+     * @throws KeyException if the form or the query is malformed, or the form is too large
      */
-    static FormParameters of(V2RequestContext requestContext) {
+    static FormParameters of(V2RequestContext requestContext, int maxRequestBytes) {
         var parameters = new FormParameters();
         HttpRequest head = requestContext.head();
         if (METHODS_WITH_FORM.contains(head.method()) && isForm(head.header("content-type"))) {
-            parameters.addPairs(formText(requestContext.body()));
+            parameters.addPairs(formText(requestContext.raw(), maxRequestBytes));
         }
         if (!head.query().isEmpty()) parameters.addPairs(head.query());
         return parameters;
@@ -57,30 +91,37 @@ public final class FormParameters {
                 || contentType.split(";", 2)[0].strip().equalsIgnoreCase(FORM_CONTENT_TYPE);
     }
 
-    private static String formText(byte[] body) {
-        if (body.length > MAX_FORM_BYTES) {
+    private static String formText(RawRequest request, int maxRequestBytes) {
+        if (request.bodyBytes() > MAX_FORM_BYTES) {
             throw KeyException.ofRequestError(RequestError.INVALID_FORM, "http: POST too large");
         }
-        return new String(body, StandardCharsets.ISO_8859_1);
+        long decodedBytes = 0;
+        for (byte b : request.body()) decodedBytes += b == '%' ? -1 : 1;
+        if (request.isBodyTooLarge() || decodedBytes - FORM_OVERHEAD_BYTES > maxRequestBytes) {
+            throw KeyException.ofRequestError(
+                    RequestError.RAFT, EtcdError.REQUEST_TOO_LARGE.message());
+        }
+        return new String(request.body(), StandardCharsets.ISO_8859_1);
     }
 
     private void addPairs(String pairs) {
-        for (String pair : pairs.split("&")) {
-            if (pair.contains(";")) {
+        for (int start = 0; start < pairs.length(); ) {
+            int separator = pairs.indexOf('&', start);
+            int end = separator < 0 ? pairs.length() : separator;
+            if (pairs.indexOf(';', start, end) >= 0) {
                 throw KeyException.ofRequestError(
                         RequestError.INVALID_FORM, "invalid semicolon separator in query");
             }
-            if (!pair.isEmpty()) {
-                int equalsIndex = pair.indexOf('=');
-                String name =
-                        PercentEncoding.decodeForm(
-                                equalsIndex < 0 ? pair : pair.substring(0, equalsIndex));
-                String value =
-                        equalsIndex < 0
-                                ? ""
-                                : PercentEncoding.decodeForm(pair.substring(equalsIndex + 1));
-                values.putIfAbsent(name, value);
-            }
+            int equalsIndex = pairs.indexOf('=', start, end);
+            String name =
+                    PercentEncoding.decodeForm(
+                            pairs.substring(start, equalsIndex < 0 ? end : equalsIndex));
+            String value =
+                    equalsIndex < 0
+                            ? ""
+                            : PercentEncoding.decodeForm(pairs.substring(equalsIndex + 1, end));
+            if (NAMES.contains(name)) values.putIfAbsent(name, value);
+            start = end + 1;
         }
     }
 

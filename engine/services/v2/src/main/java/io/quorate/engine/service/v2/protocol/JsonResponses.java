@@ -1,13 +1,17 @@
 package io.quorate.engine.service.v2.protocol;
 
 import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.BufferedBody;
+import io.quorate.api.jersey.RawRequest;
 
 import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.core.MediaType;
 import jakarta.ws.rs.core.Response;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -15,7 +19,11 @@ import java.util.function.Function;
  * /v2/keys}.
  */
 public final class JsonResponses {
-    private static final int MAX_BODY_BYTES = 1 << 20;
+    /** A list of short strings grows most when it is parsed. */
+    public static final BufferedBody.Limit BODY_LIMIT = new BufferedBody.Limit(1 << 20, 16);
+
+    /** A large account is parsed as a whole, so only a few may be sent at a time. */
+    private static final int MAX_LARGE_RESPONSES = 3;
 
     private final LocalMember member;
 
@@ -34,6 +42,30 @@ public final class JsonResponses {
 
     public Response jsonLine(int status, String json) {
         return json(status, json + "\n");
+    }
+
+    /**
+     * Returns a successful response of any size, with a trailing newline.
+     *
+     * @param content writes the JSON; may be called twice, the second time on another thread
+     */
+    public Response jsonLine(ContainerRequestContext request, Consumer<JsonWriter> content) {
+        Optional<String> small = LargeBody.encodeIfSmall(content);
+        if (small.isPresent()) return jsonLine(200, small.get());
+        if (RawRequest.of(request).head().method().equals("HEAD")) return json(200, "");
+        MemoryPool pool = member.node().memory().responses();
+        LargeBody body =
+                LargeBody.reserve(pool, pool.capacityBytes() / MAX_LARGE_RESPONSES)
+                        .withContent(out -> writeChunks(content, out), () -> {});
+        return builder(200).type(MediaType.APPLICATION_JSON_TYPE).entity(body).build();
+    }
+
+    private static void writeChunks(Consumer<JsonWriter> content, Consumer<byte[]> out) {
+        JsonWriter json =
+                JsonWriter.goCompatible(
+                        chunk -> out.accept(chunk.getBytes(StandardCharsets.UTF_8)));
+        content.accept(json);
+        out.accept((json + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     Response json(int status, String json) {
@@ -57,16 +89,16 @@ public final class JsonResponses {
      * Reads and parses the request body, up to 1 MiB.
      *
      * @param parser throws {@link IllegalArgumentException} if the body is invalid
-     * @throws HttpStatusException if the body is invalid, too large or unreadable
+     * @throws HttpStatusException if the body is invalid or too large
      */
     public <T> T readBody(ContainerRequestContext request, Function<String, T> parser) {
+        RawRequest raw = RawRequest.of(request);
+        if (raw.isBodyTooLarge()) {
+            throw new HttpStatusException(413, "Request body exceeds the limit of 1 MiB.");
+        }
         try {
-            byte[] body = request.getEntityStream().readNBytes(MAX_BODY_BYTES + 1);
-            if (body.length > MAX_BODY_BYTES) {
-                throw new HttpStatusException(413, "Request body exceeds the limit of 1 MiB.");
-            }
-            return parser.apply(new String(body, StandardCharsets.UTF_8));
-        } catch (IllegalArgumentException | IOException e) {
+            return parser.apply(new String(raw.body(), StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException e) {
             throw new HttpStatusException(400, "Invalid JSON in request body.");
         }
     }

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v2.protocol;
 
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreError;
@@ -12,17 +13,35 @@ public final class KeyException extends RuntimeException {
     public final String errorMessage;
     public final String reason;
     public final long index;
+    private final int status;
 
     private KeyException(int code, String errorMessage, String reason, long index) {
+        this(code, errorMessage, reason, index, statusOf(code));
+    }
+
+    private KeyException(int code, String errorMessage, String reason, long index, int status) {
         super(errorMessage + " (" + reason + ")", null, false, false);
         this.code = code;
         this.errorMessage = errorMessage;
         this.reason = reason;
         this.index = index;
+        this.status = status;
     }
 
     public static KeyException ofRequestError(RequestError error, String reason) {
         return new KeyException(error.code, error.message, reason, 0);
+    }
+
+    /**
+     * Returns the error for a request that had no effect because the member's memory is exhausted.
+     */
+    public static KeyException overloaded() {
+        return new KeyException(
+                RequestError.RAFT.code,
+                RequestError.RAFT.message,
+                EtcdError.OVERLOADED.message(),
+                0,
+                429);
     }
 
     public static KeyException of(Rejection rejection) {
@@ -36,6 +55,10 @@ public final class KeyException extends RuntimeException {
     }
 
     public int status() {
+        return status;
+    }
+
+    private static int statusOf(int code) {
         return switch (code) {
             case 100 -> 404;
             case 101, 105 -> 412;

@@ -46,14 +46,20 @@ public record KeyRequest(
         long nowNanos) {
     public static final String PREFIX = "/v2/keys";
 
+    /** Parses a request with the time and the limits of a member. */
+    public static KeyRequest of(V2RequestContext requestContext, LocalMember member) {
+        return of(requestContext, member.epochNanos(), member.node().maxRequestBytes());
+    }
+
     /**
      * Parses a request.
      *
      * @param nowNanos the current time in nanoseconds since the epoch
+     * @param maxRequestBytes the maximum size of a proposal
      * @throws KeyException for the first invalid parameter
      */
-    public static KeyRequest of(V2RequestContext requestContext, long nowNanos) {
-        FormParameters parameters = FormParameters.of(requestContext);
+    static KeyRequest of(V2RequestContext requestContext, long nowNanos, int maxRequestBytes) {
+        FormParameters parameters = FormParameters.of(requestContext, maxRequestBytes);
         String key = key(requestContext.head().path());
         long prevIndex = parameters.unsignedLong("prevIndex", INDEX_NOT_A_NUMBER);
         long waitIndex = parameters.unsignedLong("waitIndex", INDEX_NOT_A_NUMBER);

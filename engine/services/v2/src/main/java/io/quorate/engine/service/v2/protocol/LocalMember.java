@@ -4,6 +4,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Command;
@@ -102,6 +103,7 @@ public final class LocalMember {
             return future.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof EtcdException etcdException) {
+                if (etcdException.error() == EtcdError.OVERLOADED) throw KeyException.overloaded();
                 RequestError error =
                         switch (etcdException.error()) {
                             case PATH_TOO_LONG, UNPAIRED_SURROGATE -> RequestError.INVALID_FORM;

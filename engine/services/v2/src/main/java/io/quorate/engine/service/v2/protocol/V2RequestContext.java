@@ -40,8 +40,8 @@ public final class V2RequestContext {
         return request.head();
     }
 
-    byte[] body() {
-        return request.body();
+    RawRequest raw() {
+        return request;
     }
 
     /** Returns the client's certificate chain, leaf first. */

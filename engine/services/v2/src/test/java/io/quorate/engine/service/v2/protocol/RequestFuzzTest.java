@@ -38,7 +38,10 @@ class RequestFuzzTest {
                     path, PercentEncoding.decodePathToLatin1(PercentEncoding.encodePath(path)));
             byte[] form = parts.length == 2 ? parts[1].getBytes(ISO_8859_1) : new byte[0];
             KeyRequest request =
-                    KeyRequest.of(new V2RequestContext(new RawRequest(head, form)), 1L << 60);
+                    KeyRequest.of(
+                            new V2RequestContext(new RawRequest(head, form, form.length)),
+                            1L << 60,
+                            1 << 20);
             store.apply(
                     request.recursive() ? request.toDeleteCommand() : request.toPutCommand(),
                     V2RecordSink.DISCARD);
