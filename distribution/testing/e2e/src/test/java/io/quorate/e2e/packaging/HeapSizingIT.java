@@ -1,5 +1,10 @@
 package io.quorate.e2e.packaging;
 
+import java.util.Random;
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.e2e.framework.EtcdClient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -103,6 +108,31 @@ final class HeapSizingIT {
         write("folded.yml", "memory-limit:\n  256MiB\n");
         Exec.Result result = shell("exec \"$1\"/bin/etcd " + arguments);
         assertTrue(result.exitCode() > 0 && result.stderr().contains(message), result::toString);
+    }
+
+    @Test
+    void memberWithTooLittleMemoryForItsDataSaysSoAndKeepsIt() throws Exception {
+        Member member = members.create("shrunk", Binaries.quorate(), Member.LONG_TIMEOUT_FLAG);
+        member.withEnv("ETCD_MEMORY_LIMIT", "2GiB").start();
+        Random random = new Random(0);
+        byte[] key = new byte[100_000];
+        try (EtcdClient client = new EtcdClient(member)) {
+            for (int i = 0; i < 900; i++) {
+                random.nextBytes(key);
+                client.kv.put(PutRequest.newBuilder().setKey(ByteString.copyFrom(key)).build()).get();
+            }
+        }
+        member.stop();
+
+        member.withEnv("ETCD_MEMORY_LIMIT", "224MiB").launch();
+        assertEquals(1, member.awaitExit(), member::diagnostics);
+        assertTrue(member.log().contains("not enough memory for this data"), member::diagnostics);
+
+        member.withEnv("ETCD_MEMORY_LIMIT", "2GiB").start();
+        try (EtcdClient client = new EtcdClient(member)) {
+            var lastKey = RangeRequest.newBuilder().setKey(ByteString.copyFrom(key)).build();
+            assertEquals(1, client.kv.range(lastKey).get().getCount());
+        }
     }
 
     private long limitMib(String commands) {
