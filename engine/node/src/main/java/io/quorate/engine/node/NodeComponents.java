@@ -377,13 +377,8 @@ final class NodeComponents {
     }
 
     private void checkStateMemory() {
-        var compaction = StateMemoryLimit.Compaction.POSSIBLE;
-        if (state.isCompactionPending()) {
-            compaction = StateMemoryLimit.Compaction.RUNNING;
-        } else if (state.compactRevision() == state.revision()) {
-            compaction = StateMemoryLimit.Compaction.COMPLETE;
-        }
-        if (stateMemory.update(applyBacklog() <= 0, compaction)) {
+        if (stateMemory.update(
+                applyBacklog() <= 0, state.isCompactionPending(), state.compactRevision())) {
             var _ = proposer.raiseMemoryAlarm();
         }
         // The alarm cannot stop entries that members with more memory have already committed.
@@ -662,6 +657,6 @@ final class NodeComponents {
         MemoryMetrics.registerShare(
                 registry, "storage", memory.storageBytes(), storageBytes::getAsLong);
         MemoryMetrics.registerPools(registry, memory);
-        return new StateMemoryLimit(memory.stateBytes(), stateBytes);
+        return new StateMemoryLimit(memory.stateBytes(), stateBytes, state::retainedTombstoneBytes);
     }
 }

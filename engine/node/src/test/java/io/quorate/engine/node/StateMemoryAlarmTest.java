@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
-import io.quorate.engine.node.maintenance.StateMemoryLimit.Compaction;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
@@ -66,8 +65,10 @@ class StateMemoryAlarmTest {
         await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
         await(member.node.propose(new Command.ClearAlarm(alarm)));
         await(member.put("k", "v"));
+        for (int i = 0; i < 100; i++) await(member.put(i + "y".repeat(500), ""));
+        assertTrue(member.node.state().memoryBytes() > memory.stateBytes(), "tombstones remain");
         await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
-        assertTrue(member.node.state().memoryBytes() < memory.stateBytes() / 10);
+        assertTrue(member.node.state().memoryBytes() < memory.stateBytes() / 2);
         assertEquals(List.of(), member.node.state().alarms());
     }
 
@@ -86,38 +87,36 @@ class StateMemoryAlarmTest {
     @Test
     void temporaryExcessRaisesAlarmOnlyIfLarge() {
         AtomicLong used = new AtomicLong();
-        StateMemoryLimit limit = new StateMemoryLimit(100, used::get);
+        StateMemoryLimit limit = new StateMemoryLimit(100, used::get, max -> 0);
         used.set(110);
-        assertFalse(limit.update(false, Compaction.POSSIBLE), "while catching up");
+        assertFalse(limit.update(false, false, -1), "while catching up");
         used.set(120);
-        assertFalse(limit.update(true, Compaction.RUNNING), "while compacting");
+        assertFalse(limit.update(true, true, -1), "while compacting");
         used.set(126);
-        assertTrue(limit.update(false, Compaction.RUNNING));
+        assertTrue(limit.update(false, true, -1));
         used.set(101);
-        assertFalse(limit.update(true, Compaction.POSSIBLE), "after shrinking");
+        assertFalse(limit.update(true, false, -1), "after shrinking");
         used.set(102);
-        assertTrue(limit.update(true, Compaction.POSSIBLE));
+        assertTrue(limit.update(true, false, -1));
     }
 
     @Test
-    void completeCompactionLeavesBoundedRoomForWrites() {
+    void retainedTombstonesExtendLimitUntilNextCompaction() {
         AtomicLong used = new AtomicLong(820);
-        StateMemoryLimit limit = new StateMemoryLimit(800, used::get);
+        AtomicLong tombstones = new AtomicLong(800);
+        var limit = new StateMemoryLimit(800, used::get, max -> Math.min(max, tombstones.get()));
         Command put = TestMember.putCommand("k", "v");
         assertFalse(limit.admits(put));
 
-        limit.update(true, Compaction.COMPLETE);
-        used.set(920);
-        assertFalse(limit.update(true, Compaction.POSSIBLE));
+        used.set(1000);
+        assertFalse(limit.update(true, false, 5));
         assertTrue(limit.admits(put));
-
         used.set(1001);
-        limit.update(true, Compaction.COMPLETE);
         assertFalse(limit.admits(put), "more than a quarter above the share");
 
-        used.set(100);
-        limit.update(true, Compaction.POSSIBLE);
+        tombstones.set(0);
         used.set(801);
+        limit.update(true, false, 6);
         assertFalse(limit.admits(put), "the limit is the share again");
     }
 }

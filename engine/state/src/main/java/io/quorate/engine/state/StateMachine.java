@@ -713,6 +713,18 @@ public final class StateMachine implements AutoCloseable {
                 + v2Store().memoryBytes();
     }
 
+    /**
+     * Estimates the heap of the keys that were deleted at exactly the compact revision, which only
+     * a later compaction frees. Reads from the store, in time proportional to the result.
+     *
+     * @return a generous estimate in bytes, at most {@code maxBytes}
+     */
+    public long retainedTombstoneBytes(long maxBytes) {
+        try (ReadView view = store.view()) {
+            return Compactor.tombstoneBytes(view, compactRevision(), maxBytes);
+        }
+    }
+
     /** Returns the compact revision, or -1 before the first compaction. */
     public long compactRevision() {
         return snapshot.compactRevision();

@@ -1,14 +1,14 @@
 package io.quorate.e2e.packaging;
 
-import java.util.Random;
-import com.google.protobuf.ByteString;
-import io.quorate.api.proto.RangeRequest;
-import io.quorate.api.proto.PutRequest;
-import io.quorate.e2e.framework.EtcdClient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 
 /** How {@code bin/memory.sh} finds the memory limit, and what the server does with it. */
 final class HeapSizingIT {
@@ -119,7 +120,9 @@ final class HeapSizingIT {
         try (EtcdClient client = new EtcdClient(member)) {
             for (int i = 0; i < 900; i++) {
                 random.nextBytes(key);
-                client.kv.put(PutRequest.newBuilder().setKey(ByteString.copyFrom(key)).build()).get();
+                client.kv
+                        .put(PutRequest.newBuilder().setKey(ByteString.copyFrom(key)).build())
+                        .get();
             }
         }
         member.stop();

@@ -8,6 +8,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.QuotaCost;
 
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Keeps the replicated state within its share of the memory budget. Like {@link BackendQuota}, it
@@ -17,39 +18,35 @@ import java.util.function.LongSupplier;
 public final class StateMemoryLimit {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** What compaction can do to reduce the state. */
-    public enum Compaction {
-        /** There are revisions after the compact revision. */
-        POSSIBLE,
-        /** A compaction has records left to delete. */
-        RUNNING,
-        /** The store is compacted to its current revision. */
-        COMPLETE
-    }
-
     private final long shareBytes;
     private final LongSupplier usedBytes;
+    private final LongUnaryOperator retainedTombstoneBytes;
 
-    /** The share, or a little more after a complete compaction; see {@link #update}. */
+    /** The share, plus an allowance for the tombstones that compaction cannot remove yet. */
     private volatile long maxBytes;
 
-    /** Confined to the apply thread. */
-    private long previousBytes;
+    private volatile boolean compacting;
 
-    private volatile Compaction compaction = Compaction.POSSIBLE;
+    // Confined to the apply thread.
+    private long previousBytes;
+    private long allowanceRevision = -1;
 
     /**
      * Creates the limit, and logs a warning if the state already exceeds it.
      *
      * @param shareBytes the state's share of the heap
      * @param usedBytes supplies the heap that the state retains
+     * @param retainedTombstoneBytes estimates the heap of the tombstones at the compact revision,
+     *     up to a given maximum
      */
-    public StateMemoryLimit(long shareBytes, LongSupplier usedBytes) {
+    public StateMemoryLimit(
+            long shareBytes, LongSupplier usedBytes, LongUnaryOperator retainedTombstoneBytes) {
         this.shareBytes = shareBytes;
-        this.maxBytes = shareBytes;
         this.usedBytes = usedBytes;
+        this.retainedTombstoneBytes = retainedTombstoneBytes;
+        this.maxBytes = shareBytes;
         this.previousBytes = usedBytes.getAsLong();
-        if (previousBytes > maxBytes) warn("state exceeds its memory share; writes are rejected");
+        if (previousBytes > shareBytes) warn("state exceeds its memory share");
     }
 
     /** Returns whether a command may be proposed: the state has room, or the command needs none. */
@@ -71,7 +68,7 @@ public final class StateMemoryLimit {
 
     /** Returns whether a running compaction may make room without the operator's help. */
     public boolean isCompacting() {
-        return compaction == Compaction.RUNNING;
+        return compacting;
     }
 
     /**
@@ -83,22 +80,24 @@ public final class StateMemoryLimit {
      *
      * <p>The same margin keeps the cluster recoverable. Keys that were deleted at the compact
      * revision stay in the index until a later revision is compacted, and only a write creates one.
-     * A complete compaction therefore leaves room for some writes. The limit returns to the share
-     * as the state shrinks.
+     * Within the margin, they therefore do not count.
      *
      * @param caughtUp whether all committed entries are applied
+     * @param compacting whether a compaction has records left to delete
      * @return whether to raise the alarm
      */
-    public boolean update(boolean caughtUp, Compaction compaction) {
+    public boolean update(boolean caughtUp, boolean compacting, long compactRevision) {
         long bytes = usedBytes.getAsLong();
-        long ceilingBytes = shareBytes + shareBytes / 4;
-        boolean justCompleted = compaction == Compaction.COMPLETE && this.compaction != compaction;
-        long bytesWithRoom = Math.clamp(bytes + shareBytes / 8, shareBytes, ceilingBytes);
-        if (justCompleted || bytesWithRoom < maxBytes) maxBytes = bytesWithRoom;
-        this.compaction = compaction;
+        long marginBytes = shareBytes / 4;
+        // The estimate reads from the store, so skip it while the limit is far away.
+        if (!compacting && compactRevision != allowanceRevision && bytes > shareBytes / 2) {
+            allowanceRevision = compactRevision;
+            maxBytes = shareBytes + retainedTombstoneBytes.applyAsLong(marginBytes);
+        }
+        this.compacting = compacting;
         boolean grew = bytes > previousBytes;
         previousBytes = bytes;
-        return grew && bytes > (caughtUp && !isCompacting() ? maxBytes : ceilingBytes);
+        return grew && bytes > (caughtUp && !compacting ? maxBytes : shareBytes + marginBytes);
     }
 
     /** Logs the cause of the alarm, which tells it from an exceeded backend quota. */
