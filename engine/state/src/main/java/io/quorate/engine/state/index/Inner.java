@@ -41,6 +41,7 @@ final class Inner extends Node {
         size = original.size;
         liveKeys = original.liveKeys;
         heapBytes = original.heapBytes;
+        revision = original.revision;
     }
 
     /** Returns this node if it may be mutated in the given epoch, and otherwise a copy. */
@@ -101,6 +102,7 @@ final class Inner extends Node {
         heapBytes = OVERHEAD_BYTES;
         for (Node child : children) {
             liveKeys += child.liveKeys;
+            revision = Math.max(revision, child.revision);
             heapBytes += CHILD_BYTES + child.heapBytes;
         }
         for (byte[] separator : separators) heapBytes += HeapSize.ofArray(separator.length);

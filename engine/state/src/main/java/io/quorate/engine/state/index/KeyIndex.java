@@ -33,10 +33,7 @@ public final class KeyIndex {
     /** Incremented by each {@link #freeze()}. */
     private long epoch;
 
-    /** The highest main revision that has been added. */
-    private long revision;
-
-    /** The value of {@link #revision} at the last {@link #freeze()}. */
+    /** The highest revision of any frozen root. */
     private long frozenRevision;
 
     /** The inner nodes on the path of the current operation, from the root down. */
@@ -56,7 +53,7 @@ public final class KeyIndex {
     /** Returns the current root, whose content is fixed from now on, so it can be published. */
     public Node freeze() {
         epoch++;
-        frozenRevision = revision;
+        frozenRevision = Math.max(frozenRevision, root.revision);
         return root;
     }
 
@@ -78,7 +75,6 @@ public final class KeyIndex {
         Leaf.Slot slot = leaf.find(key);
         IndexEntry newest = leaf.get(slot, key);
         IndexEntry entry = factory.create(newest);
-        revision = Math.max(revision, entry.mainRevision);
         Leaf newLeaf =
                 newest == null
                         ? leaf.insert(slot, entry)
@@ -140,6 +136,7 @@ public final class KeyIndex {
             inner.children[childIndexes[level]] = child;
             inner.liveKeys += newLeaf.liveKeys - leaf.liveKeys;
             inner.heapBytes += newLeaf.heapBytes - leaf.heapBytes;
+            inner.revision = Math.max(inner.revision, newLeaf.revision);
             path[level] = inner;
             child = inner;
         }
@@ -173,6 +170,25 @@ public final class KeyIndex {
         int fromRank = from == null ? 0 : rank(root, from);
         int toRank = to == null ? root.liveKeys : rank(root, to);
         return Math.max(0, toRank - fromRank);
+    }
+
+    /**
+     * Returns the number of keys in [from, to) that existed at a revision. A null bound means
+     * unbounded. Scans only the leaves that have changed since that revision.
+     */
+    public static int countAt(
+            Node node, byte @Nullable [] from, byte @Nullable [] to, long revision) {
+        if (node.revision <= revision) return count(node, from, to);
+        if (!(node instanceof Inner inner)) return leaf(node).countAt(from, to, revision);
+        int first = from == null ? 0 : inner.childIndex(from);
+        int last = to == null ? inner.size - 1 : inner.childIndex(to);
+        int count = 0;
+        for (int i = first; i <= last; i++) {
+            byte[] low = i == first ? from : null;
+            byte[] high = i == last ? to : null;
+            count += countAt(inner.children[i], low, high, revision);
+        }
+        return count;
     }
 
     /**
@@ -272,6 +288,9 @@ public final class KeyIndex {
         public int liveKeys;
 
         long heapBytes;
+
+        /** No version in this subtree has a higher main revision. */
+        long revision;
 
         Node() {}
 

@@ -31,6 +31,13 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean single) {
         return newest == null ? 0 : newest.liveCount();
     }
 
+    /** Returns the number of keys in the range that existed at a revision. */
+    public int countAt(KeyIndex.Node root, long revision) {
+        if (!single) return KeyIndex.countAt(root, from, to, revision);
+        IndexEntry newest = KeyIndex.get(root, from);
+        return newest == null || newest.visibleAt(revision) == null ? 0 : 1;
+    }
+
     public void ascend(KeyIndex.Node root, KeyIndex.Visitor visitor) {
         if (single) visitSingleKey(root, visitor);
         else KeyIndex.ascend(root, from, to, visitor);

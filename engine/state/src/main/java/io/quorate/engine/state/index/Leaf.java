@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * and any older versions, are in the {@link Overflow}.
  *
  * <p>A change creates a new leaf with a new page. If it is a deletion, the old leaf switches to the
- * new page too, and ignores the tombstone because of its {@link #revision}. Otherwise a command
+ * new page too, and ignores the tombstone as newer than its {@link #revision}. Otherwise a command
  * that deletes all keys would need the memory for two indexes until it is published. Apart from
  * that, leaves are immutable.
  */
@@ -49,10 +49,6 @@ final class Leaf extends Node {
 
     private final AtomicReference<byte[]> page;
     private final Overflow overflow;
-
-    /** Tombstones in the page that are newer than this main revision belong to a later leaf. */
-    private final long revision;
-
     private final RecordCache cache;
 
     /** Creates an empty leaf. */
@@ -179,6 +175,22 @@ final class Leaf extends Node {
         int count = 0;
         for (int i = 0, offset = 0; i < index; i++, offset = next(data, offset)) {
             if (!newest(data, offset).tombstone) count++;
+        }
+        return count;
+    }
+
+    int countAt(byte @Nullable [] from, byte @Nullable [] to, long pastRevision) {
+        byte[] data = page();
+        Slot first = find(data, from == null ? EMPTY : from);
+        int end = to == null ? size : find(data, to).index;
+        int count = 0;
+        for (int i = first.index, offset = first.offset; i < end; i++, offset = next(data, offset)) {
+            VersionCodec newest = newest(data, offset);
+            boolean existed =
+                    newest.mainRevision <= pastRevision
+                            ? !newest.tombstone
+                            : entry(data, i, offset, EMPTY).visibleAt(pastRevision) != null;
+            if (existed) count++;
         }
         return count;
     }

@@ -107,15 +107,9 @@ public final class ReadTxn {
     /** Returns the number of keys in a range that exist at a revision. */
     long count(KeyRange range, long revision) {
         if (revision >= snapshot.revision()) return range.count(snapshot.root());
-        long[] count = {0};
-        range.ascend(
-                snapshot.root(),
-                newest -> {
-                    if (newest.visibleAt(revision) != null) count[0]++;
-                    return true;
-                });
+        int count = range.countAt(snapshot.root(), revision);
         recordReader.checkNotCompacted(revision);
-        return count[0];
+        return count;
     }
 
     /** Evaluates a compare against the current revision. */
