@@ -184,7 +184,9 @@ final class Leaf extends Node {
         Slot first = find(data, from == null ? EMPTY : from);
         int end = to == null ? size : find(data, to).index;
         int count = 0;
-        for (int i = first.index, offset = first.offset; i < end; i++, offset = next(data, offset)) {
+        for (int i = first.index, offset = first.offset;
+                i < end;
+                i++, offset = next(data, offset)) {
             VersionCodec newest = newest(data, offset);
             boolean existed =
                     newest.mainRevision <= pastRevision

@@ -186,9 +186,9 @@ class KeyIndexTest {
             assertSameVersions(tree.model.get(newest.key), newest);
             if (newest.tombstone()) continue;
             if (random.nextInt(10) == 0) {
- assertEquals(Version.of(newest), Version.of(KeyIndex.select(tree.root, rank)));
-}
-rank++;
+                assertEquals(Version.of(newest), Version.of(KeyIndex.select(tree.root, rank)));
+            }
+            rank++;
         }
         for (int i = 0; i < 200; i++) {
             byte[] from = random.nextInt(10) == 0 ? null : randomKey(random, i);
