@@ -30,6 +30,7 @@ final class BulkLoader {
         return database;
     }
 
+    /** Adds a record. Keys must be added in ascending order. */
     void put(ByteIterable key, byte[] value) {
         batch.add(new Entry(key, value));
         batchBytes += key.getLength() + value.length;
@@ -40,7 +41,7 @@ final class BulkLoader {
         StateMetadata[] newMetadata = new StateMetadata[1];
         database.update(transaction -> {
             StateWriter writer = new StateWriter(database, transaction, metadata);
-            for (Entry entry : batch) writer.put(entry.key, entry.value);
+            for (Entry entry : batch) writer.append(entry.key, entry.value);
             newMetadata[0] = writer.finish(position);
         });
         metadata = newMetadata[0];

@@ -1,13 +1,14 @@
 package io.quorate.backend.xodus;
 
-import static io.quorate.backend.xodus.XodusDatabase.toByteArray;
 import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 
 import io.quorate.spi.storage.StorageException;
 
 import jetbrains.exodus.ByteIterable;
+import jetbrains.exodus.ByteIterator;
 import jetbrains.exodus.env.Store;
 import jetbrains.exodus.env.Transaction;
+import jetbrains.exodus.log.BlockByteIterator;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -22,6 +23,7 @@ final class ChunkedValues {
     private static final byte INLINE = 0;
     private static final byte CHUNKED = 1;
     private static final int REFERENCE_BYTES = 1 + 4 + 8;
+    private static final int COPY_STEP_BYTES = 128;
 
     private final Store blobStore;
     private final int chunkBytes;
@@ -60,8 +62,8 @@ final class ChunkedValues {
     }
 
     byte[] decode(Transaction transaction, ByteIterable storedValue) {
+        if (isInline(storedValue)) return readInline(storedValue, storedValue.getLength() - 1);
         byte[] bytes = storedValue.getBytesUnsafe();
-        if (bytes[0] == INLINE) return Arrays.copyOfRange(bytes, 1, storedValue.getLength());
         ByteBuffer reference = ByteBuffer.wrap(bytes, 1, REFERENCE_BYTES - 1);
         byte[] value = new byte[reference.getInt()];
         long blobId = reference.getLong();
@@ -71,24 +73,47 @@ final class ChunkedValues {
                 throw new StorageException.CorruptionException(
                         "a chunk of a large value is missing", null);
             }
-            byte[] chunkData = toByteArray(chunk);
-            System.arraycopy(chunkData, 0, value, offset, chunkData.length);
-            offset += chunkData.length;
+            copy(chunk.iterator(), value, offset, chunk.getLength());
+            offset += chunk.getLength();
         }
         return value;
     }
 
     /** Returns the first {@code count} bytes of a value, which must be at least that long. */
     byte[] readPrefix(Transaction transaction, ByteIterable storedValue, int count) {
-        byte[] bytes = storedValue.getBytesUnsafe();
-        if (bytes[0] == INLINE) return Arrays.copyOfRange(bytes, 1, 1 + count);
-        long blobId = ByteBuffer.wrap(bytes).getLong(5);
+        if (isInline(storedValue)) return readInline(storedValue, count);
+        long blobId = ByteBuffer.wrap(storedValue.getBytesUnsafe()).getLong(5);
         ByteIterable chunk = blobStore.get(transaction, chunkKey(blobId, 0));
         if (chunk == null) {
             throw new StorageException.CorruptionException(
                     "a chunk of a large value is missing", null);
         }
-        return Arrays.copyOf(chunk.getBytesUnsafe(), count);
+        byte[] prefix = new byte[count];
+        copy(chunk.iterator(), prefix, 0, count);
+        return prefix;
+    }
+
+    private static byte[] readInline(ByteIterable storedValue, int count) {
+        ByteIterator source = storedValue.iterator();
+        source.next(); // the tag
+        byte[] value = new byte[count];
+        copy(source, value, 0, count);
+        return value;
+    }
+
+    /**
+     * Copies stored bytes. {@link ByteIterable#getBytesUnsafe} would copy them one by one, and so
+     * does a block read after the end of its first page; hence the small steps.
+     */
+    private static void copy(ByteIterator source, byte[] target, int offset, int count) {
+        int end = offset + count;
+        while (offset < end) {
+            if (source instanceof BlockByteIterator blocks) {
+                offset += blocks.nextBytes(target, offset, Math.min(COPY_STEP_BYTES, end - offset));
+            } else {
+                target[offset++] = source.next();
+            }
+        }
     }
 
     /** Returns the length of a value, given its stored form. */

@@ -55,12 +55,22 @@ final class StateWriter {
         }
     }
 
-    void put(ByteIterable key, byte[] value) {
+    private void put(ByteIterable key, byte[] value) {
         releaseOldValue(key, database.dataStore().get(transaction, key));
+        database.dataStore().put(transaction, key, addValue(key, value));
+    }
+
+    /** Adds a key that is greater than all stored keys, which needs no search. */
+    void append(ByteIterable key, byte[] value) {
+        database.dataStore().putRight(transaction, key, addValue(key, value));
+    }
+
+    /** Accounts for a new value, and returns its stored form. */
+    private ByteIterable addValue(ByteIterable key, byte[] value) {
         ChunkedValues values = database.chunkedValues();
         long blobId = values.isChunked(value) ? nextBlobId++ : 0;
-        database.dataStore().put(transaction, key, values.encode(transaction, value, blobId));
         liveBytes += key.getLength() - 1 + value.length;
+        return values.encode(transaction, value, blobId);
     }
 
     private void delete(ByteIterable key) {
