@@ -143,6 +143,19 @@ public final class FaultyBackends {
         }
     }
 
+    /** Sizes its memtables without regard to the memory budget. */
+    public static final class IgnoresMemoryBudget extends DelegatingProvider {
+        @Override
+        public StateStore openState(StorageEnv env) {
+            return super.openState(
+                    intercept(
+                            StorageEnv.class,
+                            env,
+                            "memoryBudgetBytes",
+                            (method, args) -> 1L << 30));
+        }
+    }
+
     /** Ignores the upper bound of cursors. */
     public static final class IgnoresUpperBound extends DelegatingProvider {
         @Override

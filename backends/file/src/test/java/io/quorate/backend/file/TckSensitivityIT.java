@@ -13,6 +13,7 @@ import io.quorate.spi.storage.tck.FullDiskContract;
 import io.quorate.spi.storage.tck.InterruptContract;
 import io.quorate.spi.storage.tck.RaftLogContract;
 import io.quorate.spi.storage.tck.ReopenContract;
+import io.quorate.spi.storage.tck.ResourceContract;
 import io.quorate.spi.storage.tck.SnapshotInstallContract;
 import io.quorate.spi.storage.tck.StateStoreContract;
 
@@ -128,6 +129,10 @@ class TckSensitivityIT {
         INSTALL(
                 BuffersSnapshotSuite.class,
                 "installsSnapshotLargerThanHeap",
+                "the child process failed"),
+        MEMORY_BUDGET(
+                IgnoresMemoryBudgetSuite.class,
+                "stateStoreStaysWithinMemoryBudget",
                 "the child process failed"),
         COMPOSITION(DropsDeletesSuite.class, "", "I2: ");
 
@@ -401,6 +406,13 @@ class TckSensitivityIT {
         @Override
         protected Map<String, String> smallHeapSettings() {
             return Map.of("memtable-bytes", "4MiB", "cache-bytes", "4MiB");
+        }
+    }
+
+    static final class IgnoresMemoryBudgetSuite extends ResourceContract {
+        @Override
+        protected StorageProvider provider() {
+            return new FaultyBackends.IgnoresMemoryBudget();
         }
     }
 

@@ -119,6 +119,12 @@ class StorageSettingsTest {
     }
 
     private record Env(Path directory, Settings settings) implements StorageEnv {
+        /** The documented defaults are those that a small budget has not capped. */
+        @Override
+        public long memoryBudgetBytes() {
+            return 1L << 30;
+        }
+
         @Override
         public FileIo io() {
             return new NioFileIo();
