@@ -6,7 +6,7 @@ module io.quorate.engine.service.discovery {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.http.server;
     requires io.helidon.http;
-    requires io.quorate.api.common;
+    requires transitive io.quorate.api.common;
 
     exports io.quorate.engine.service.discovery;
 }

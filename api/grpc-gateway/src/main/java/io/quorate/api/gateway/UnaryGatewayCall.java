@@ -80,6 +80,10 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
             cancel(e.getStatus());
             return;
         }
+        if (!responseWriter.retainRequestBytes()) {
+            cancel(GatewayMethod.OVERLOADED);
+            return;
+        }
         executor.execute(context.wrap(() -> invokeService(message)));
     }
 

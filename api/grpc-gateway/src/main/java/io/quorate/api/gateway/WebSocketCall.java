@@ -168,6 +168,11 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         }
 
         @Override
+        public boolean retainRequestBytes() {
+            return socketWriter.retainRequestBytes();
+        }
+
+        @Override
         public void resetStream() {
             socketWriter.resetStream();
         }

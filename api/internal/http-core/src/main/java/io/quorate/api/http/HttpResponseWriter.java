@@ -26,6 +26,17 @@ public interface HttpResponseWriter {
     }
 
     /**
+     * Moves the reservation of a complete request that may wait indefinitely, such as a lock, to
+     * the connections pool, so that it does not block large requests. Has no effect on other
+     * requests. Never blocks.
+     *
+     * @return false if the server is overloaded; the handler should respond with status 429
+     */
+    default boolean retainRequestBytes() {
+        return true;
+    }
+
+    /**
      * Sends a complete response. It does not wait for memory, but resets the stream if there is
      * none, so a large body should be streamed instead.
      */

@@ -141,7 +141,11 @@ final class ClientServices {
 
     private DiscoveryHttpService createDiscoveryService(ServerConfig.DiscoveryRegistry registry) {
         return new DiscoveryHttpService(
-                new KvTokenStore(node), registry.limits(), registry.path(), registry.url());
+                new KvTokenStore(node),
+                registry.limits(),
+                registry.path(),
+                registry.url(),
+                node.memory().responses());
     }
 
     private HttpHandler createGateway() {

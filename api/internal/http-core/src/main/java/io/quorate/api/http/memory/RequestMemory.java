@@ -58,6 +58,7 @@ public final class RequestMemory {
     private long reservationBytes;
     private int references = 2;
     private boolean cancelled;
+    private boolean retained;
 
     private RequestMemory(
             ServerMemory memory,
@@ -171,12 +172,18 @@ public final class RequestMemory {
      * @return false if the request must be rejected
      */
     public synchronized boolean retain() {
+        retained = longLived;
         long bytes = reservedBytes();
         if (!longLived || bytes == 0 || reservationPool == memory.connections()) return true;
         if (!memory.tryCharge(bytes, Priority.LONG_LIVED)) return reject();
         dropReservation();
         hold(memory.connections(), bytes);
         return true;
+    }
+
+    /** Returns whether the reservation belongs to a complete, long-lived request. */
+    public synchronized boolean isRetained() {
+        return retained;
     }
 
     /** Returns the size of the reservation, or 0 if it has not been granted. */

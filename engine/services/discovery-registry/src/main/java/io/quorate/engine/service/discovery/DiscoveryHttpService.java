@@ -8,6 +8,7 @@ import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.service.discovery.DiscoveryService.Request;
@@ -30,7 +31,14 @@ import java.util.function.UnaryOperator;
 public final class DiscoveryHttpService implements HttpService {
     private static final int MAX_FORM_BYTES = 16 << 10;
 
+    /** A body of this length is sent without a reservation. */
+    private static final int SMALL_BODY_CHARS = 8 << 10;
+
+    /** A body exists as a string and as bytes while it is sent. */
+    private static final int BYTES_PER_BODY_CHAR = 4;
+
     private final DiscoveryService service;
+    private final MemoryPool responses;
     private final String basePath;
     private final String externalUrl;
 
@@ -39,9 +47,15 @@ public final class DiscoveryHttpService implements HttpService {
      *
      * @param basePath the base path, such as {@code /} or {@code /discovery}
      * @param externalUrl the service's external URL; empty to derive it from each request
+     * @param responses the pool for large responses, which are rejected while it is full
      */
     public DiscoveryHttpService(
-            TokenStore store, TokenLimits limits, String basePath, String externalUrl) {
+            TokenStore store,
+            TokenLimits limits,
+            String basePath,
+            String externalUrl,
+            MemoryPool responses) {
+        this.responses = responses;
         this.service = new DiscoveryService(store, limits, System::nanoTime);
         this.basePath = stripTrailingSlash(basePath);
         this.externalUrl = stripTrailingSlash(externalUrl);
@@ -75,7 +89,25 @@ public final class DiscoveryHttpService implements HttpService {
             response.next();
             return;
         }
-        Response serviceResponse = result.get();
+        int chars = result.get().body().length();
+        long bytes = (long) BYTES_PER_BODY_CHAR * chars;
+        // The response to a write is never rejected; it has one registration.
+        if (chars <= SMALL_BODY_CHARS || !request.prologue().method().equals(Method.GET)) {
+            send(result.get(), request, response);
+        } else if (responses.tryAcquire(bytes)) {
+            try {
+                send(result.get(), request, response);
+            } finally {
+                responses.release(bytes);
+            }
+        } else {
+            responses.recordRejection();
+            send(new Response(429, false, "etcdserver: too many requests\n", 0), request, response);
+        }
+    }
+
+    private static void send(
+            Response serviceResponse, ServerRequest request, ServerResponse response) {
         response.status(Status.create(serviceResponse.status()));
         response.header(
                 serviceResponse.json()

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -34,12 +35,19 @@ final class DiscoveryService {
      */
     private static final int MAX_MEMBERS = 2 * MAX_CLUSTER_SIZE;
 
+    /** The maximum total length of a token's registrations, which every request reads. */
+    private static final int MAX_TOKEN_CHARS = 256 << 10;
+
+    /** Concurrent registrations do not see each other, so each may exceed a token's limits. */
+    private static final int MAX_CONCURRENT_REGISTRATIONS = 16;
+
     /** The long-poll timeout, which matches that of the public discovery service. */
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofMinutes(1);
 
     private final TokenStore store;
     private final TokenLimits limits;
     private final TokenRateLimiter rateLimiter;
+    private final Semaphore registrations = new Semaphore(MAX_CONCURRENT_REGISTRATIONS, true);
     private final SecureRandom random = new SecureRandom();
 
     /**
@@ -155,14 +163,16 @@ final class DiscoveryService {
         long waitIndex = state.revision() + 1;
         String index = request.parameter("waitIndex");
         if (index.matches("\\d{1,18}") && !index.matches("0+")) waitIndex = Long.parseLong(index);
+        // Only the revision is used after the wait, so that a long poll retains no members.
+        long revision = state.revision();
         Optional<Entry> change = firstChange(name, state, waitIndex);
         if (change.isEmpty()) {
             store.awaitChange(token, waitIndex, LONG_POLL_TIMEOUT);
             change = firstChange(name, store.read(token), waitIndex);
         }
         // Clients retry after an empty response.
-        return change.map(entry -> nodeResponse(200, "create", token, entry, state.revision()))
-                .orElseGet(() -> new Response(200, true, "", state.revision()));
+        return change.map(entry -> nodeResponse(200, "create", token, entry, revision))
+                .orElseGet(() -> new Response(200, true, "", revision));
     }
 
     private static Optional<Entry> firstChange(String name, TokenState state, long waitIndex) {
@@ -178,10 +188,26 @@ final class DiscoveryService {
         if (value.indexOf('=') < 1 || value.length() > MAX_VALUE_LENGTH) {
             return Response.text(400, "the value must be name=url\n");
         }
+        registrations.acquireUninterruptibly();
+        try {
+            return register(token, name, value, request.parameter("prevExist").equals("false"));
+        } finally {
+            registrations.release();
+        }
+    }
+
+    private Response register(String token, String name, String value, boolean mustNotExist) {
         TokenState state = store.read(token);
         if (state.size().isEmpty()) return notFound(token, state);
-        if (state.members().size() >= MAX_MEMBERS) return Response.text(403, "too many members\n");
-        boolean mustNotExist = request.parameter("prevExist").equals("false");
+        int otherChars =
+                state.members().stream()
+                        .filter(member -> !member.id().equals(name))
+                        .mapToInt(member -> member.value().length())
+                        .sum();
+        if (state.members().size() >= MAX_MEMBERS
+                || otherChars + value.length() > MAX_TOKEN_CHARS) {
+            return Response.text(403, "too many members\n");
+        }
         if (!store.put(token, name, value, mustNotExist)) {
             return errorResponse(412, 105, "Key already exists", token + "/" + name, state);
         }

@@ -50,6 +50,18 @@ class DiscoveryServiceTest {
     }
 
     @Test
+    void totalSizeOfRegistrationsIsLimited() {
+        String token = send("GET", "/new").body().substring("http://registry".length());
+        String value = "value=m=" + "u".repeat(4094);
+        for (int i = 0; i < 64; i++) {
+            assertEquals(201, send("PUT", token + "/" + i, value).status());
+        }
+
+        assertEquals(403, send("PUT", token + "/ff", value).status());
+        assertEquals(201, send("PUT", token + "/0", value).status());
+    }
+
+    @Test
     void tokenCreationIsRateLimitedPerAddress() {
         assertEquals(200, send("GET", "/new").status());
         assertEquals(200, send("GET", "/new").status());

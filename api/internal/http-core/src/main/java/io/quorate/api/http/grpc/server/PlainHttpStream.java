@@ -176,6 +176,11 @@ final class PlainHttpStream
         return memory.reserve(bytes);
     }
 
+    @Override
+    public boolean retainRequestBytes() {
+        return memory.retain();
+    }
+
     /** Drops the handler's reference once the stream has ended and no callback is running. */
     private void releaseMemoryIfDone() {
         if (terminated && !callbacksRunning && !memoryReleased) {

@@ -119,6 +119,11 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     @Override
+    public boolean retainRequestBytes() {
+        return requestMemory.retain();
+    }
+
+    @Override
     public synchronized void addHeaders(HeaderFields fields) {
         byte[] combinedHeaders =
                 Arrays.copyOf(extraHeaders, extraHeaders.length + fields.encodeHttp1().length);

@@ -127,7 +127,7 @@ public final class Http1ServerConnection implements ServerConnection {
     /** Returns the memory that is held until the client sends more. */
     private long heldInputBytes() {
         RequestMemory requestMemory = bodyMemory;
-        return requestMemory != null && input.isFilling()
+        return requestMemory != null && input.isFilling() && !requestMemory.isRetained()
                 ? requestMemory.reservedBytes()
                 : waitingHeadBytes;
     }

@@ -17,6 +17,8 @@ import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2StoreEvent;
 
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -26,6 +28,20 @@ import java.util.function.LongConsumer;
  * rejected requests. Thread-safe.
  */
 public final class KeyService {
+    /**
+     * A write to a key with at most this many segments never waits for {@link #pendingSegments}.
+     */
+    private static final int SHALLOW_KEY_SEGMENTS = 8;
+
+    private static final int MAX_PENDING_SEGMENTS = 4096;
+    private static final int MAX_WAIT_SECONDS = 30;
+
+    /**
+     * Each segment of a key may create a directory of a hundred times its size. Without this limit,
+     * the writes in flight could exhaust the heap before the state memory alarm is raised.
+     */
+    private final Semaphore pendingSegments = new Semaphore(MAX_PENDING_SEGMENTS, true);
+
     private final LocalMember member;
     private final V2Authorizer authorizer;
     private final KeyRateLimiter limiter;
@@ -97,7 +113,26 @@ public final class KeyService {
         return limiter.runWithPermit(
                 requestContext,
                 request,
-                sent -> toResponse(request, member.propose(command, caller), sent));
+                sent -> toResponse(request, propose(request, command, caller), sent));
+    }
+
+    private V2Result propose(KeyRequest request, V2Command command, Caller caller) {
+        boolean creates = command instanceof V2Command.Set || command instanceof V2Command.Create;
+        int segments = creates ? (int) request.key().chars().filter(c -> c == '/').count() : 0;
+        if (segments <= SHALLOW_KEY_SEGMENTS) return member.propose(command, caller);
+        try {
+            if (!pendingSegments.tryAcquire(segments, MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
+                throw KeyException.overloaded();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw KeyException.overloaded();
+        }
+        try {
+            return member.propose(command, caller);
+        } finally {
+            pendingSegments.release(segments);
+        }
     }
 
     private KeyResponse toResponse(KeyRequest request, V2Result result, LongConsumer sent) {

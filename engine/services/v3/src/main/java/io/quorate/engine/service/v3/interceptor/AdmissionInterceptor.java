@@ -36,6 +36,8 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     /** Bounds the metric's cardinality, because clients choose the version string. */
     private static final int MAX_VERSION_LABELS = 100;
 
+    private static final int MAX_VERSION_CHARS = 256;
+
     private final BooleanSupplier clusterVersionKnown;
     private final BooleanSupplier hasLeader;
     private final MetricRegistry metrics;
@@ -102,7 +104,9 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         Map<String, Counter> counters = isUnary ? unaryCounters : streamCounters;
         Counter counter = counters.get(version);
         if (counter == null) {
-            String label = counters.size() < MAX_VERSION_LABELS ? version : UNKNOWN_VERSION;
+            boolean fits =
+                    counters.size() < MAX_VERSION_LABELS && version.length() <= MAX_VERSION_CHARS;
+            String label = fits ? version : UNKNOWN_VERSION;
             counter = counters.computeIfAbsent(label, v -> registerCounter(isUnary, v));
         }
         counter.increment();
