@@ -34,9 +34,13 @@ final class OutOfMemoryIT {
 
     @Test
     @Tag("T31")
-    void heapExhaustionDuringApplyExitsWithoutDataLoss() {
+    void heapExhaustionExitsWithoutDataLoss() {
+        // Clients cannot exhaust the heap, but a cache that is configured to exceed it can.
         Member member =
-                members.create("small", Binaries.quorate(), "--storage-state=memory")
+                members.create(
+                                "small",
+                                Binaries.quorate(),
+                                "--storage-setting=file.log.cache-bytes=1GiB")
                         .withEnv(JAVA_OPTS, "-Xms32m -Xmx64m");
         member.start();
         List<String> acknowledgedKeys = new ArrayList<>();
@@ -49,7 +53,6 @@ final class OutOfMemoryIT {
         assertTrue(member.log().contains("java.lang.OutOfMemoryError: Java heap space"));
         assertTrue(acknowledgedKeys.size() > 3, acknowledgedKeys::toString);
         member.withEnv(JAVA_OPTS, "-Xmx1g").start();
-        // The in-memory state is rebuilt from the Raft log.
         for (String key : acknowledgedKeys) assertEquals(value, get(member, key));
     }
 
