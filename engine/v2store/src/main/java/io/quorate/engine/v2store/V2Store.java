@@ -49,7 +49,7 @@ public final class V2Store {
     private final OpenCursors cursors = new OpenCursors();
     private final V2Statistics statistics = new V2Statistics();
     private NodeTree nodes = new NodeTree();
-    private volatile Snapshot snapshot;
+    private volatile Snapshot snapshot = new Snapshot(null, 0, 0);
     private volatile long historyRecordBytes;
     private volatile long nextExpiry = Long.MAX_VALUE;
 
@@ -59,7 +59,7 @@ public final class V2Store {
     /**
      * The state that reads use.
      *
-     * @param root null while the store is being reloaded
+     * @param root null while the store is being loaded
      */
     private record Snapshot(V2Node.@Nullable Directory root, long index, long memoryBytes) {}
 
