@@ -51,6 +51,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /**
  * Installs snapshots repeatedly while reads and watches are running. Each write sets ten keys to
@@ -277,14 +278,18 @@ class SnapshotInstallTest {
             }
             RangeStream stream = follower.rangeStream(range("key", "kez").build(), 100);
             List<String> seenValues = new ArrayList<>();
-            stream.next().result().kvs().forEach(kv -> seenValues.add(text(kv.value())));
+            Consumer<RangeStream.Chunk> readValues =
+                    chunk ->
+                            follower.load(chunk.result(), () -> false)
+                                    .kvs()
+                                    .forEach(kv -> seenValues.add(text(kv.value())));
+            readValues.accept(stream.next());
             for (int i = 1; i <= 40; i++) {
                 leader.apply(put("key%02d".formatted(i), "new"), new LogPosition(40 + i, 1));
             }
             leader.commit(Durability.SYNC).join();
             installSnapshot(leaderStore, follower);
-            stream.forEachRemaining(
-                    chunk -> chunk.result().kvs().forEach(kv -> seenValues.add(text(kv.value()))));
+            stream.forEachRemaining(readValues);
             assertEquals(Collections.nCopies(40, "old"), seenValues);
         }
     }
