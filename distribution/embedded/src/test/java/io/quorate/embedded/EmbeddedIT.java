@@ -128,11 +128,7 @@ class EmbeddedIT {
         }
         for (Thread thread : Thread.getAllStackTraces().keySet()) {
             boolean isJdkThread = thread.getName().matches("ForkJoinPool.*|Keep-Alive.*");
-            // Helidon's timer threads cannot be stopped; see
-            // findings/helidon-stopped-server-keeps-a-thread.sh.
-            boolean isHelidonTimer =
-                    thread.isDaemon() && thread.getName().matches("helidon-.*timer");
-            if (threadsBefore.contains(thread) || isJdkThread || isHelidonTimer) continue;
+            if (threadsBefore.contains(thread) || isJdkThread) continue;
             assertTrue(thread.join(Duration.ofSeconds(30)), thread + " is still running");
         }
     }

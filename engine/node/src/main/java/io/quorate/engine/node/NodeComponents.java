@@ -657,6 +657,7 @@ final class NodeComponents {
         MemoryMetrics.registerShare(
                 registry, "storage", memory.storageBytes(), storageBytes::getAsLong);
         MemoryMetrics.registerPools(registry, memory);
+        memory.trackState(stateBytes);
         return new StateMemoryLimit(memory.stateBytes(), stateBytes, state::retainedTombstoneBytes);
     }
 }

@@ -83,6 +83,10 @@ public final class ClientListeners implements AutoCloseable {
             ServerLifecycle lifecycle,
             MemoryBudget budget) {
         this.memory = new ServerMemory(budget, new EtcdRequestClassifier());
+        metrics.gauge(
+                "quorate_memory_borrowed_bytes",
+                "The part of the state share that connections have borrowed.",
+                memory::borrowedBytes);
         this.config = config;
         this.tls = tls;
         this.services = services;

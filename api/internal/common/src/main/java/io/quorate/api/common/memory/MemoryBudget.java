@@ -1,6 +1,7 @@
 package io.quorate.api.common.memory;
 
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Divides a member's heap into shares. The shares add up to about three quarters of the heap; the
@@ -23,6 +24,7 @@ public final class MemoryBudget {
     private final MemoryPool requests;
     private final MemoryPool raft;
     private final MemoryPool responses;
+    private volatile LongSupplier usedStateBytes = this::stateBytes;
 
     private MemoryBudget(long heapBytes) {
         this.heapBytes = heapBytes;
@@ -56,6 +58,23 @@ public final class MemoryBudget {
      */
     public long stateBytes() {
         return share(STATE_PERCENT);
+    }
+
+    /**
+     * Sets the source of the state's current size. Until then, the state share counts as full.
+     *
+     * @param usedBytes called on any thread; must not block
+     */
+    public void trackState(LongSupplier usedBytes) {
+        usedStateBytes = usedBytes;
+    }
+
+    /**
+     * Returns how much of the state share connections may borrow at this moment. A third of the
+     * share is never lent, so that the state can grow while the borrowers are being closed.
+     */
+    public long lendableStateBytes() {
+        return Math.max(0, stateBytes() / 3 * 2 - usedStateBytes.getAsLong());
     }
 
     /** Returns the share of the storage plugins, for the Raft log and the state store together. */

@@ -168,7 +168,9 @@ public final class MemoryPool {
     }
 
     private long sumOfPartitions(ToLongFunction<MemoryPool> figure) {
-        return partitions.isEmpty() ? 0 : partitions.stream().mapToLong(figure).sum();
+        long sum = 0;
+        for (MemoryPool partition : partitions) sum += figure.applyAsLong(partition);
+        return sum;
     }
 
     private boolean tryAdd(long bytes) {

@@ -186,8 +186,12 @@ public final class MessageDeframer {
     private void growBody(int requiredBytes) {
         byte[] current = Objects.requireNonNull(body);
         if (requiredBytes > current.length) {
-            int capacity = Math.min(bodyLength, Math.max(requiredBytes, current.length * 2));
-            body = Arrays.copyOf(current, capacity);
+            // Without early credit, no more than one window can arrive.
+            int capacity =
+                    earlyCreditBytes > 0
+                            ? Math.max(earlyCreditBytes, current.length * 2)
+                            : Math.min(windowBytes, current.length * 2);
+            body = Arrays.copyOf(current, Math.clamp(capacity, requiredBytes, bodyLength));
         }
     }
 

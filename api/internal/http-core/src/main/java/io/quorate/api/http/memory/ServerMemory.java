@@ -5,6 +5,7 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -34,7 +35,7 @@ public final class ServerMemory {
 
     /** How far a charge may fill the connections pool. Above 100 %, it overdraws the pool. */
     public enum Priority {
-        /** Request bodies that would otherwise wait for the requests pool. */
+        /** Charges that have an alternative, such as waiting for the requests pool. */
         OPPORTUNISTIC(50),
         /** Connections, and requests that can stay open indefinitely. */
         LONG_LIVED(100),
@@ -70,6 +71,8 @@ public final class ServerMemory {
         }
     }
 
+    private final MemoryBudget budget;
+    private final AtomicLong borrowedBytes = new AtomicLong();
     private final MemoryPool connections;
     private final MemoryPool requests;
     private final MemoryPool responses;
@@ -81,6 +84,7 @@ public final class ServerMemory {
     }
 
     public ServerMemory(MemoryBudget budget, RequestClassifier classifier) {
+        this.budget = budget;
         this.connections = budget.connections();
         this.requests = budget.requests();
         this.responses = budget.responses();
@@ -90,6 +94,31 @@ public final class ServerMemory {
     /** Charges bytes to the connections pool if they fit. Never blocks. */
     public boolean tryCharge(long bytes, Priority priority) {
         return connections.tryAcquireWithin(bytes, limitBytes(priority.percent));
+    }
+
+    /**
+     * Borrows bytes from the unused part of the state share, if they fit. The borrower must be
+     * able to {@link #repay} them whenever {@link #isLoanDue} returns true.
+     */
+    public boolean tryBorrow(long bytes) {
+        if (borrowedBytes.addAndGet(bytes) <= budget.lendableStateBytes()) return true;
+        repay(bytes);
+        return false;
+    }
+
+    /** Returns bytes that {@link #tryBorrow} has granted. */
+    public void repay(long bytes) {
+        borrowedBytes.addAndGet(-bytes);
+    }
+
+    /** Returns whether the state has grown and needs some of the borrowed bytes back. */
+    public boolean isLoanDue() {
+        long borrowed = borrowedBytes.get();
+        return borrowed > 0 && borrowed > budget.lendableStateBytes();
+    }
+
+    public long borrowedBytes() {
+        return borrowedBytes.get();
     }
 
     /** Returns whether a charge would fit at this moment. */

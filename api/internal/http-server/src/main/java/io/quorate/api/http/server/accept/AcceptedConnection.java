@@ -7,6 +7,8 @@ import io.helidon.common.socket.HelidonSocket;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.memory.ServerMemory.Priority;
 import io.quorate.api.http.server.helidon.ClientSocket;
 import io.quorate.api.http.server.helidon.SocketReaders;
 
@@ -24,10 +26,52 @@ final class AcceptedConnection {
 
     private final ClientSocket socket;
     private final long openedNanos = System.nanoTime();
+    private final ServerMemory memory;
+    private final int chargedBytes;
     private volatile @Nullable ServerConnection delegate;
 
-    AcceptedConnection(ClientSocket socket) {
+    /** Whether the charge is borrowed from the state share. Guarded by this. */
+    private boolean borrowed;
+
+    AcceptedConnection(ClientSocket socket, ServerMemory memory, int chargedBytes) {
         this.socket = socket;
+        this.memory = memory;
+        this.chargedBytes = chargedBytes;
+    }
+
+    /**
+     * Charges the connection, if it fits. Borrowing starts when the connections pool is half full,
+     * because streams and watchers need the other half and cannot borrow.
+     */
+    synchronized boolean tryCharge() {
+        if (memory.tryCharge(chargedBytes, Priority.OPPORTUNISTIC)) return true;
+        borrowed = memory.tryBorrow(chargedBytes);
+        return borrowed || memory.tryCharge(chargedBytes, Priority.LONG_LIVED);
+    }
+
+    void forceCharge() {
+        memory.connections().forceAcquire(chargedBytes);
+    }
+
+    /** Moves a borrowed charge to the connections pool. If it does not fit, closes the socket. */
+    synchronized void repayLoan() {
+        if (!borrowed) return;
+        borrowed = false;
+        memory.repay(chargedBytes);
+        if (memory.tryCharge(chargedBytes, Priority.LONG_LIVED)) return;
+        forceCharge();
+        memory.connections().recordRejection();
+        socket.abort();
+    }
+
+    /** Releases the charge after the connection has ended. */
+    synchronized void releaseCharge() {
+        if (borrowed) {
+            memory.repay(chargedBytes);
+        } else {
+            memory.connections().release(chargedBytes);
+        }
+        borrowed = false;
     }
 
     /** Serves the connection until it ends. */

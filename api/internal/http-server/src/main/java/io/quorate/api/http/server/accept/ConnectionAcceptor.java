@@ -31,7 +31,7 @@ import java.util.function.Function;
  * Accepts the connections of a listener, serves each on a virtual thread, and closes those that are
  * idle or stalled. Thread-safe.
  *
- * <p>Each connection is charged to the server's memory. When that is full, a new connection takes
+ * <p>Each connection is charged to the connections pool, or borrows from the state share until the state needs it. When both are full, a new connection takes
  * one of a few reserve slots, so that health checks and operators still get in. It keeps the slot
  * until memory is available, or until a newer connection needs it.
  */
@@ -127,7 +127,8 @@ public final class ConnectionAcceptor implements AutoCloseable {
     }
 
     private void admit(ClientSocket socket) throws InterruptedException {
-        boolean inReserve = !memory.tryCharge(connectionBytes, ServerMemory.Priority.LONG_LIVED);
+        AcceptedConnection connection = new AcceptedConnection(socket, memory, connectionBytes);
+        boolean inReserve = !connection.tryCharge();
         if (inReserve) {
             try {
                 vacateReserveSlot();
@@ -135,10 +136,9 @@ public final class ConnectionAcceptor implements AutoCloseable {
                 socket.abort();
                 throw e;
             }
-            memory.connections().forceAcquire(connectionBytes);
+            connection.forceCharge();
+            reserve.add(connection);
         }
-        AcceptedConnection connection = new AcceptedConnection(socket);
-        if (inReserve) reserve.add(connection);
         Thread thread = Thread.ofVirtual().unstarted(() -> serve(connection, inReserve));
         connections.put(connection, thread);
         thread.start();
@@ -182,7 +182,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
             } finally {
                 if (inReserve) reserve.remove(connection);
                 connections.remove(connection);
-                memory.connections().release(connectionBytes);
+                connection.releaseCharge();
                 descriptors.release();
             }
         }
@@ -206,6 +206,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
         Duration idleTimeout =
                 memory.isLow() ? LOW_MEMORY_IDLE_TIMEOUT : config.idleConnectionTimeout();
         for (AcceptedConnection connection : connections.keySet()) {
+            if (memory.isLoanDue()) connection.repayLoan();
             if (!connection.socket().isConnected()) continue;
             if (connection.socket().checkStalled(contended)) {
                 memory.connections().recordRejection();

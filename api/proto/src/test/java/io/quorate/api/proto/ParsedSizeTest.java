@@ -1,0 +1,49 @@
+package io.quorate.api.proto;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Arrays;
+
+final class ParsedSizeTest {
+    private static long overhead(Message message) {
+        return ParsedSize.estimate(message.getDescriptorForType(), message.toByteArray())
+                - message.getSerializedSize();
+    }
+
+    private static TxnRequest txnWithEmptyCompares(int count) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < count; i++) txn.addCompare(Compare.getDefaultInstance());
+        return txn.build();
+    }
+
+    @Test
+    void valueThatLooksLikeAMessageIsOneField() {
+        ByteString value = txnWithEmptyCompares(1000).toByteString();
+        assertEquals(96, overhead(PutRequest.newBuilder().setValue(value).build()));
+    }
+
+    @Test
+    void nestedFieldsAreCounted() {
+        RequestOp nested = RequestOp.newBuilder().setRequestTxn(txnWithEmptyCompares(1000)).build();
+        assertEquals(1002 * 96, overhead(TxnRequest.newBuilder().addSuccess(nested).build()));
+    }
+
+    @Test
+    void unknownFieldsAreCounted() {
+        byte[] message = txnWithEmptyCompares(1000).toByteArray();
+        assertEquals(
+                2000 + 1000 * 384, ParsedSize.estimate(StatusRequest.getDescriptor(), message));
+    }
+
+    @Test
+    void fieldsBeforeAnErrorAreCounted() {
+        byte[] message = Arrays.copyOf(txnWithEmptyCompares(1000).toByteArray(), 1999);
+        assertTrue(ParsedSize.estimate(TxnRequest.getDescriptor(), message) > 999 * 96);
+    }
+}
