@@ -359,6 +359,11 @@ public final class Http2Writer {
         }
     }
 
+    /** Blocks until {@link #hasMemoryFor} is true. Returns false if it gives up. */
+    public boolean awaitMemoryFor(OutboundStream stream, int messageBytes) {
+        return memory.await(() -> hasMemoryFor(stream, messageBytes), () -> hasEnded(stream));
+    }
+
     /** Announces a message of the given size, which the caller then sends in chunks. */
     public void beginChunkedMessage(OutboundStream stream, long messageBytes) {
         lock.lock();

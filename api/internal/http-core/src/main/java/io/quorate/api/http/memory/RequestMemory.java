@@ -49,6 +49,7 @@ public final class RequestMemory {
     private final @Nullable AtomicInteger essentialRequests;
 
     private final BufferCharge inputCharge;
+    private final BufferCharge outputCharge;
     private long inputBytes;
 
     /** Completes when the reservation is granted; null if there is no reservation. */
@@ -70,6 +71,7 @@ public final class RequestMemory {
         this.longLived = longLived;
         this.essentialRequests = essentialRequests;
         this.inputCharge = new BufferCharge(memory);
+        this.outputCharge = new BufferCharge(memory);
         this.reservationPool = memory.requests();
     }
 
@@ -113,6 +115,11 @@ public final class RequestMemory {
         if (inputCharge.tryResize(bytes - reservedBytes())) return true;
         memory.connections().recordRejection();
         return false;
+    }
+
+    /** Sets the size of a response that has been admitted, but is not queued yet. */
+    public void setOutputBytes(long bytes) {
+        outputCharge.forceResize(bytes);
     }
 
     /**
@@ -208,6 +215,7 @@ public final class RequestMemory {
         cancelled = true;
         dropReservation();
         inputCharge.close();
+        outputCharge.close();
         memory.connections().release(fixedBytes);
         if (essentialRequests != null) essentialRequests.decrementAndGet();
     }

@@ -97,8 +97,8 @@ public final class ServerMemory {
     }
 
     /**
-     * Borrows bytes from the unused part of the state share, if they fit. The borrower must be
-     * able to {@link #repay} them whenever {@link #isLoanDue} returns true.
+     * Borrows bytes from the unused part of the state share, if they fit. The borrower must be able
+     * to {@link #repay} them whenever {@link #isLoanDue} returns true.
      */
     public boolean tryBorrow(long bytes) {
         if (borrowedBytes.addAndGet(bytes) <= budget.lendableStateBytes()) return true;

@@ -5,6 +5,7 @@ import io.grpc.Codec;
 import io.grpc.Compressor;
 import io.grpc.Context;
 import io.grpc.Decompressor;
+import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -597,19 +598,41 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 sendInChunks(in);
                 return;
             }
-            framedMessage =
-                    GrpcMessageCodec.frame(in, compressMessages ? compressor : Codec.Identity.NONE);
+            framedMessage = frameIfMemoryPermits(in);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        if (!connection.writer().hasMemoryFor(outboundStream, framedMessage.length)) {
+        if (framedMessage == null) {
             connection.abandonForOverload(this);
         } else if (method.getType().serverSendsOneMessage() && !messageSent) {
             pendingResponse = framedMessage;
         } else {
             SendBatch.send(connection.writer(), outboundStream, null, framedMessage, null);
+            memory.setOutputBytes(0);
         }
         messageSent = true;
+    }
+
+    /**
+     * Serializes and charges a message, or returns null if the server has no memory for it. A
+     * message that is produced on demand waits for memory. A {@link Drainable} one is assumed to be
+     * in memory already, so waiting would only keep it there uncharged.
+     */
+    private byte @Nullable [] frameIfMemoryPermits(InputStream in) throws IOException {
+        Http2Writer writer = connection.writer();
+        Compressor messageCompressor = compressMessages ? compressor : Codec.Identity.NONE;
+        if (in instanceof KnownLength && !(in instanceof Drainable)) {
+            int length = in.available();
+            if (!writer.awaitMemoryFor(outboundStream, length)) return null;
+            // Before reading, which may block.
+            memory.setOutputBytes(length);
+            return GrpcMessageCodec.frame(in, messageCompressor);
+        }
+        byte[] framedMessage = GrpcMessageCodec.frame(in, messageCompressor);
+        if (!writer.hasMemoryFor(outboundStream, framedMessage.length)) return null;
+        // The handler still holds the original.
+        memory.setOutputBytes(2L * framedMessage.length);
+        return framedMessage;
     }
 
     /**
@@ -680,6 +703,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 headerBlock,
                 message,
                 GrpcHeaders.trailers(status, trailers, withHeaders));
+        memory.setOutputBytes(0);
     }
 
     @Override

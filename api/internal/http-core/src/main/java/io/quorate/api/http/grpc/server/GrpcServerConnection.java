@@ -78,8 +78,8 @@ public final class GrpcServerConnection {
     // The heap of a stream without its headers. A handler that takes a stream of requests has no
     // thread while it is idle; the others may be blocked on one.
     private static final int STREAMING_CALL_BYTES = 1 << 10;
-    private static final int UNARY_CALL_BYTES = 5 << 10;
-    private static final int PLAIN_REQUEST_BYTES = 8 << 10;
+    private static final int UNARY_CALL_BYTES = 8 << 10;
+    private static final int PLAIN_REQUEST_BYTES = 10 << 10;
 
     private static final int HEADER_TABLE_BYTES = 4096;
     private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;

@@ -356,12 +356,7 @@ final class PlainHttpStream
         byte[] headers = pendingHead;
         pendingHead = null;
         Http2Writer writer = connection.writer();
-        if (connection
-                .settings()
-                .memory()
-                .await(
-                        () -> writer.hasMemoryFor(outboundStream, bytes.length),
-                        () -> writer.hasEnded(outboundStream))) {
+        if (writer.awaitMemoryFor(outboundStream, bytes.length)) {
             SendBatch.send(writer, outboundStream, headers, bytes, null);
         } else {
             connection.abandon(this);

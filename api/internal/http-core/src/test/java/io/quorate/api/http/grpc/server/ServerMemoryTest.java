@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -75,7 +76,9 @@ final class ServerMemoryTest {
     @Test
     void longLivedStreamsLeaveRoomForShortCalls() {
         RawHttp2Client watcher = connect();
-        for (int stream = 1; stream < 2000; stream += 2) watcher.headers(stream, TestService.STREAM);
+        for (int stream = 1; stream < 2000; stream += 2) {
+            watcher.headers(stream, TestService.STREAM);
+        }
         watcher.send();
         assertEquals(OVERLOADED, lastStatus(watcher));
         assertTrue(budget.connections().usedBytes() <= budget.connections().capacityBytes());
@@ -105,8 +108,11 @@ final class ServerMemoryTest {
     @Test
     void unreadInputOfAllConnectionsIsBounded() {
         for (int i = 0; i < 40; i++) {
-            sendData(connect().headers(1, TestService.ECHO), Arrays.copyOf(message(1 << 20), 60_000));
-            assertTrue(budget.connections().usedBytes() < budget.connections().capacityBytes() * 1.2);
+            sendData(
+                    connect().headers(1, TestService.ECHO),
+                    Arrays.copyOf(message(1 << 20), 60_000));
+            assertTrue(
+                    budget.connections().usedBytes() < budget.connections().capacityBytes() * 1.2);
         }
         assertEquals(OVERLOADED, lastStatus(clients.getLast()));
     }
@@ -207,12 +213,30 @@ final class ServerMemoryTest {
             client.bytes(Http2Frames.settings(Http2Frames.SETTING_INITIAL_WINDOW_SIZE, 0));
             client.headers(1, DOWNLOAD).data(1, message(1), true).send();
             download.sendHeaders(new Metadata());
-            download.sendMessage(new LazyMessage(60_000, Integer.MAX_VALUE));
+            download.sendMessage(new ByteArrayInputStream(new byte[60_000]));
             download.close(Status.OK, new Metadata());
             client.runTasks();
-            assertTrue(budget.connections().usedBytes() < budget.connections().capacityBytes() * 1.2);
+            assertTrue(
+                    budget.connections().usedBytes() < budget.connections().capacityBytes() * 1.2);
         }
         assertReset(clients.getLast());
+    }
+
+    @Test
+    void responseIsNotProducedUntilThereIsMemoryForIt() throws InterruptedException {
+        RawHttp2Client client = startDownload(true);
+        long otherBytes = 2 * budget.connections().capacityBytes();
+        budget.connections().forceAcquire(otherBytes);
+        LazyMessage response = new LazyMessage(60_000, Integer.MAX_VALUE);
+        Thread sender = Thread.ofPlatform().start(() -> download.sendMessage(response));
+        while (sender.isAlive() && sender.getState() != Thread.State.TIMED_WAITING) Thread.yield();
+        assertEquals(0, response.position);
+
+        budget.connections().release(otherBytes);
+        sender.join();
+        download.close(Status.OK, new Metadata());
+
+        assertEquals("0 ", lastStatus(client));
     }
 
     private RawHttp2Client connect() {

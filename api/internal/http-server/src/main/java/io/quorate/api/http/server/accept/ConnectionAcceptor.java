@@ -31,9 +31,10 @@ import java.util.function.Function;
  * Accepts the connections of a listener, serves each on a virtual thread, and closes those that are
  * idle or stalled. Thread-safe.
  *
- * <p>Each connection is charged to the connections pool, or borrows from the state share until the state needs it. When both are full, a new connection takes
- * one of a few reserve slots, so that health checks and operators still get in. It keeps the slot
- * until memory is available, or until a newer connection needs it.
+ * <p>Each connection is charged to the connections pool, or borrows from the state share until the
+ * state needs it. When both are full, a new connection takes one of a few reserve slots, so that
+ * health checks and operators still get in. It keeps the slot until memory is available, or until a
+ * newer connection needs it.
  */
 public final class ConnectionAcceptor implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http.server");
