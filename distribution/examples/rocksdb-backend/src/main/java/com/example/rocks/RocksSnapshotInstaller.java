@@ -10,7 +10,10 @@ import org.rocksdb.WriteBatch;
 
 import java.util.Arrays;
 
-/** Installs a snapshot into a new database, in small write batches. */
+/**
+ * Installs a snapshot into a new database, in small write batches. The methods are synchronized,
+ * because closing the store closes the installer.
+ */
 final class RocksSnapshotInstaller implements SnapshotInstaller {
     private static final long BATCH_BYTES = 1 << 20;
 
@@ -32,7 +35,7 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     }
 
     @Override
-    public void put(Keyspace keyspace, byte[] key, byte[] value) {
+    public synchronized void put(Keyspace keyspace, byte[] key, byte[] value) {
         requireOpen();
         if (preparedMetadata != null) {
             throw new IllegalStateException("the snapshot is already prepared; commit it");
@@ -67,7 +70,7 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
      * rejected.
      */
     @Override
-    public void prepare() {
+    public synchronized void prepare() {
         requireOpen();
         if (preparedMetadata != null) return;
         CommitMetadata metadata = new CommitMetadata(position, liveBytes);
@@ -86,14 +89,14 @@ final class RocksSnapshotInstaller implements SnapshotInstaller {
     }
 
     @Override
-    public void commit() {
+    public synchronized void commit() {
         prepare();
         store.replace(targetDatabase, preparedMetadata);
         markClosed();
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         if (closed) return;
         targetDatabase.markForDeletion();
         targetDatabase.release();

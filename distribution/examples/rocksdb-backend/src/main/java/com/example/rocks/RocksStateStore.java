@@ -43,7 +43,7 @@ final class RocksStateStore implements StateStore {
     private RocksDatabase database;
     private CommitMetadata metadata;
     private int lastDatabaseNumber;
-    private boolean installing;
+    private RocksSnapshotInstaller installer;
 
     private volatile LogPosition durableApplied;
     private final AtomicReference<StorageException> failure = new AtomicReference<>();
@@ -274,17 +274,17 @@ final class RocksStateStore implements StateStore {
     @Override
     public synchronized SnapshotInstaller beginInstall(LogPosition position) {
         requireUsable();
-        if (installing) {
+        if (installer != null) {
             throw new IllegalStateException("another snapshot installer is open; close it first");
         }
         lastDatabaseNumber++;
         RocksDatabase targetDatabase = openDatabase(lastDatabaseNumber);
-        installing = true;
-        return new RocksSnapshotInstaller(this, targetDatabase, position);
+        installer = new RocksSnapshotInstaller(this, targetDatabase, position);
+        return installer;
     }
 
     synchronized void endInstall() {
-        installing = false;
+        installer = null;
     }
 
     /** Replaces the active database with a loaded and flushed one. */
@@ -366,10 +366,14 @@ final class RocksStateStore implements StateStore {
 
     @Override
     public void close() {
+        RocksSnapshotInstaller abandonedInstaller;
         synchronized (this) {
             if (closed) return;
             closed = true;
+            abandonedInstaller = installer;
         }
+        // Its database would otherwise keep flushing into a directory that is no longer locked.
+        if (abandonedInstaller != null) abandonedInstaller.close();
         flusher.shutdown();
         database.release();
         DirectoryLock.release(directoryLock);
