@@ -5,16 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.JsonReader;
 import io.quorate.e2e.framework.Binaries;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Runs a short form of the {@code overload} benchmark: three members must survive all of its
@@ -38,15 +40,24 @@ final class OverloadIT {
         Path log = directory.resolve("log");
         ProcessBuilder builder =
                 new ProcessBuilder(
-                        BENCHMARK.toString(), "overload",
-                        "--server", "quorate=" + Binaries.quorate(),
-                        "--server-flag", "--memory-limit=" + LIMIT_MIB + "MiB",
-                        "--server-flag", "--storage-log=" + backend,
-                        "--server-flag", "--storage-state=" + backend,
-                        "--keys", "100000",
-                        "--duration", "20",
-                        "--dir", directory.toString(),
-                        "--json", results.toString());
+                        BENCHMARK.toString(),
+                        "overload",
+                        "--server",
+                        "quorate=" + Binaries.quorate(),
+                        "--server-flag",
+                        "--memory-limit=" + LIMIT_MIB + "MiB",
+                        "--server-flag",
+                        "--storage-log=" + backend,
+                        "--server-flag",
+                        "--storage-state=" + backend,
+                        "--keys",
+                        "100000",
+                        "--duration",
+                        "20",
+                        "--dir",
+                        directory.toString(),
+                        "--json",
+                        results.toString());
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         Process benchmark = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {

@@ -132,7 +132,9 @@ final class KvTokenStore implements TokenStore {
                         message = stream.next()) {
                     // After a rejection, wait for the timeout, or the client would poll at once.
                     if (!(message instanceof WatchMessage.Created
-                            || message instanceof WatchMessage.Rejected)) return;
+                            || message instanceof WatchMessage.Rejected)) {
+                        return;
+                    }
                 }
             } while (signals.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
         } catch (InterruptedException e) {

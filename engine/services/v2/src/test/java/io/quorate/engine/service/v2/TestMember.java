@@ -118,7 +118,9 @@ public final class TestMember implements AutoCloseable {
             var body = new StringBuilder(chunks.remove());
             for (String chunk = chunks.poll();
                     chunk != null && !chunk.equals("END");
-                    chunk = chunks.poll()) body.append(chunk);
+                    chunk = chunks.poll()) {
+                body.append(chunk);
+            }
             return body.toString();
         }
 
