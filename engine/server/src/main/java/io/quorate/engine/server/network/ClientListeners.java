@@ -51,7 +51,7 @@ public final class ClientListeners implements AutoCloseable {
 
     /**
      * What a client may send on a stream before its request has a reservation. This is about the
-     * least that HTTP/2 allows; a large message gets all of its window with the reservation.
+     * least that HTTP/2 allows; a large message gets more with the reservation.
      */
     private static final int STREAM_WINDOW_BYTES = 64 << 10;
 

@@ -41,8 +41,11 @@ public final class MessageDeframer {
     /** The heap that a queued message occupies beyond its payload. */
     private static final int MESSAGE_OVERHEAD_BYTES = 48;
 
-    /** How far credit may run ahead of a large message. This keeps the window below 2^31. */
-    private static final int MAX_ADVANCE_CREDIT_BYTES = 4 << 20;
+    /**
+     * How far credit may run ahead of a large message. Once a TLS key is due for renewal, the JDK
+     * requests a key update for each record in flight, and Go's client tolerates only 16 in a row.
+     */
+    private static final int MAX_ADVANCE_CREDIT_BYTES = 128 << 10;
 
     private final int windowBytes;
     private final int maxMessageBytes;
