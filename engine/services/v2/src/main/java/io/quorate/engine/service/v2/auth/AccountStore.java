@@ -1,5 +1,11 @@
 package io.quorate.engine.service.v2.auth;
 
+import java.util.function.Supplier;
+import java.util.function.Predicate;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.TimeUnit;
+import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.state.StateMachine;
@@ -39,7 +45,18 @@ public final class AccountStore {
     private static final String ROLES_DIRECTORY = V2Store.AUTH_ROOT + "/roles/";
     private static final String ENABLED_KEY = V2Store.AUTH_ROOT + "/enabled";
 
+    /** A parsed account takes up to 16 times the size of its JSON. */
+    private static final int MAX_SMALL_ACCOUNT_CHARS = 16 << 10;
+
+    private static final long MAX_WAIT_SECONDS = 30;
+
     private final LocalMember member;
+
+    /** Held while an authorization uses large accounts, so that only one has them in memory. */
+    private final Lock largeReadLock = new ReentrantLock(true);
+
+    /** The same for updates, which keep a parsed account until their proposal is applied. */
+    private final Lock updateLock = new ReentrantLock(true);
 
     public AccountStore(LocalMember member) {
         this.member = member;
@@ -55,15 +72,77 @@ public final class AccountStore {
                 .map(keyNode -> AccountJson.parseUser(keyNode.value()));
     }
 
+    boolean hasUser(String name) {
+        return findAccount(USERS_DIRECTORY, name).isPresent();
+    }
+
+    /** Returns the password hash of a user, unless the user is missing or inactive. */
+    Optional<String> activePasswordHash(String name) {
+        return read(isLarge(USERS_DIRECTORY, name), () -> activeUser(name).map(V2User::hash));
+    }
+
+    /**
+     * Tests the active roles of an active user.
+     *
+     * @param hash the password hash that the client was authenticated against
+     * @param check must not block
+     * @return false also if the user no longer has that hash
+     */
+    boolean testActiveRoles(String name, String hash, Predicate<Stream<V2Role>> check) {
+        return read(
+                isLarge(USERS_DIRECTORY, name),
+                () -> activeUser(name)
+                        .filter(user -> user.hash().equals(hash) && testActiveRoles(user, check))
+                        .isPresent());
+    }
+
+    private boolean testActiveRoles(V2User user, Predicate<Stream<V2Role>> check) {
+        return read(
+                user.roles().stream().anyMatch(role -> isLarge(ROLES_DIRECTORY, role)),
+                () -> check.test(activeRoles(user)));
+    }
+
+    /** Tests the roles of anonymous clients. The check must not block. */
+    boolean testGuestRoles(Predicate<Stream<V2Role>> check) {
+        return read(
+                isLarge(ROLES_DIRECTORY, V2Role.GUEST_NAME),
+                () -> check.test(role(V2Role.GUEST_NAME).stream()));
+    }
+
+    private boolean isLarge(String directory, String name) {
+        return findAccount(directory, name)
+                .filter(account -> account.value().length() > MAX_SMALL_ACCOUNT_CHARS)
+                .isPresent();
+    }
+
+    private <T> T read(boolean isLarge, Supplier<T> reader) {
+        return isLarge ? withLock(largeReadLock, reader) : reader.get();
+    }
+
+    /** Runs an action under a lock, or rejects the request if the lock is not free within 30 s. */
+    private static <T> T withLock(Lock lock, Supplier<T> action) {
+        try {
+            if (!lock.tryLock(MAX_WAIT_SECONDS, TimeUnit.SECONDS)) throw KeyException.overloaded();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw KeyException.overloaded();
+        }
+        try {
+            return action.get();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Returns the user, unless it is missing or inactive. */
-    Optional<V2User> activeUser(String name) {
+    private Optional<V2User> activeUser(String name) {
         return findAccount(USERS_DIRECTORY, name)
                 .filter(this::isActive)
                 .map(keyNode -> AccountJson.parseUser(keyNode.value()));
     }
 
     /** Returns the roles of a user, without missing and inactive ones. They are parsed lazily. */
-    Stream<V2Role> activeRoles(V2User user) {
+    private Stream<V2Role> activeRoles(V2User user) {
         return user.roles().stream().map(this::activeRole).flatMap(Optional::stream);
     }
 
@@ -120,11 +199,6 @@ public final class AccountStore {
     /** Returns the roles of a user, omitting any that do not exist. They are parsed lazily. */
     Stream<V2Role> roles(V2User user) {
         return user.roles().stream().map(this::role).flatMap(Optional::stream);
-    }
-
-    /** Returns the roles of anonymous clients. */
-    Stream<V2Role> guestRoles() {
-        return role(V2Role.GUEST_NAME).stream();
     }
 
     private Optional<V2Node.File> findKey(String path) {
@@ -225,6 +299,16 @@ public final class AccountStore {
             Function<String, T> change,
             Function<T, String> serializer,
             Caller caller) {
+        return withLock(
+                updateLock, () -> compareAndSwap(path, errorMessage, change, serializer, caller));
+    }
+
+    private <T> T compareAndSwap(
+            String path,
+            String errorMessage,
+            Function<String, T> change,
+            Function<T, String> serializer,
+            Caller caller) {
         while (true) {
             member.awaitLinearizable();
             V2Node.File currentNode = findKey(path).orElseThrow(() -> authError(404, errorMessage));
@@ -279,10 +363,10 @@ public final class AccountStore {
         if (isEnabled()) {
             throw authError(409, "already enabled");
         }
-        if (user(V2Role.ROOT_NAME).isEmpty()) {
+        if (!hasUser(V2Role.ROOT_NAME)) {
             throw authError(409, "No root user available, please create one");
         }
-        if (role(V2Role.GUEST_NAME).isEmpty()) {
+        if (findAccount(ROLES_DIRECTORY, V2Role.GUEST_NAME).isEmpty()) {
             create(V2Role.GUEST, caller);
         }
         setEnabled("true", caller);

@@ -119,7 +119,7 @@ public final class AuthResource {
             throw new HttpStatusException(400, "User JSON contains both roles and grant/revoke");
         }
         boolean isCreate =
-                !hasGrantOrRevoke && (!change.roles().isEmpty() || accounts.user(name).isEmpty());
+                !hasGrantOrRevoke && (!change.roles().isEmpty() || !accounts.hasUser(name));
         V2User user = isCreate ? createUser(change, caller) : updateUser(change, caller);
         // etcd responds with 200 instead of 201 if a new user is created with roles.
         int status = isCreate && change.roles().isEmpty() ? 201 : 200;

@@ -152,11 +152,11 @@ public final class V2Authorizer {
         }
         if (v2AuthEnabled) {
             boolean isGuest = credentials.isEmpty() && !v3Auth.enabled();
-            Optional<Stream<V2Role>> roles =
+            boolean isAllowed =
                     isGuest
-                            ? Optional.of(accounts.guestRoles())
-                            : credentials.flatMap(this::authenticateV2User);
-            if (roles.filter(permissionCheck).isPresent()) {
+                            ? accounts.testGuestRoles(permissionCheck)
+                            : credentials.filter(user -> isAllowedV2User(user, permissionCheck)).isPresent();
+            if (isAllowed) {
                 return Optional.of(v3Auth.root());
             }
         }
@@ -194,13 +194,13 @@ public final class V2Authorizer {
         }
     }
 
-    /** Returns the roles of a v2 user; empty if the user is unknown or the password is wrong. */
-    private Optional<Stream<V2Role>> authenticateV2User(Credentials credentials) {
-        return accounts.activeUser(credentials.name)
-                .filter(user ->
-                        passwordMatches(
-                                credentials, user.hash().getBytes(StandardCharsets.US_ASCII)))
-                .map(accounts::activeRoles);
+    /** Only the hash is held while the password is verified, because that may wait. */
+    private boolean isAllowedV2User(
+            Credentials credentials, Predicate<Stream<V2Role>> permissionCheck) {
+        return accounts.activePasswordHash(credentials.name)
+                .filter(hash -> passwordMatches(credentials, hash.getBytes(StandardCharsets.US_ASCII)))
+                .filter(hash -> accounts.testActiveRoles(credentials.name, hash, permissionCheck))
+                .isPresent();
     }
 
     private boolean isV3Root(AuthState v3Auth, Credentials credentials) {

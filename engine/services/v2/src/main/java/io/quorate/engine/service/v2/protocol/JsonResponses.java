@@ -50,7 +50,11 @@ public final class JsonResponses {
      * @param content writes the JSON; may be called twice, the second time on another thread
      */
     public Response jsonLine(ContainerRequestContext request, Consumer<JsonWriter> content) {
-        Optional<String> small = LargeBody.encodeIfSmall(content);
+        Optional<String> small;
+        // This attempt has no reservation, but may parse a large account.
+        synchronized (this) {
+            small = LargeBody.encodeIfSmall(content);
+        }
         if (small.isPresent()) return jsonLine(200, small.get());
         if (RawRequest.of(request).head().method().equals("HEAD")) return json(200, "");
         MemoryPool pool = member.node().memory().responses();

@@ -1,0 +1,96 @@
+package io.quorate.engine.service.v2.auth;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.service.v2.TestMember;
+import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.state.model.Caller;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** Tests that concurrent requests do not each hold a parsed copy of a large account. */
+@Timeout(60)
+final class AccountStoreTest {
+    private static final List<String> MANY_NAMES = Collections.nCopies(5000, "name");
+
+    private final TestMember member = new TestMember();
+    private final AccountStore accounts =
+            new AccountStore(new LocalMember(member.node, InstantSource.system()));
+
+    @BeforeEach
+    void createAccounts() {
+        accounts.create(new V2Role("guest", MANY_NAMES, List.of()), Caller.ANONYMOUS);
+        accounts.create(new V2User("small", "hash", List.of("root")), Caller.ANONYMOUS);
+        accounts.create(new V2User("large", "hash", MANY_NAMES), Caller.ANONYMOUS);
+        accounts.create(new V2User("largeRole", "hash", List.of("guest")), Caller.ANONYMOUS);
+    }
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    @Test
+    void largeAccountsAreAuthorizedOneAtATime() throws Exception {
+        assertSerialized(pause -> accounts.testGuestRoles(roles -> pause.getAsBoolean()));
+        for (String user : List.of("large", "largeRole")) {
+            assertSerialized(
+                    pause -> accounts.testActiveRoles(user, "hash", roles -> pause.getAsBoolean()));
+        }
+    }
+
+    @Test
+    void accountsAreUpdatedOneAtATime() throws Exception {
+        assertSerialized(pause ->
+                accounts.updateRole(
+                        "guest", role -> pause.getAsBoolean() ? role : V2Role.GUEST, Caller.ANONYMOUS));
+    }
+
+    @Test
+    void userWhosePasswordHasChangedIsNotAuthorized() {
+        assertFalse(accounts.testActiveRoles("small", "previous hash", roles -> true));
+    }
+
+    /** Runs two requests that pause while they hold an account, and one for a small account. */
+    private void assertSerialized(Consumer<BooleanSupplier> request) throws Exception {
+        var entered = new Semaphore(0);
+        var resume = new Semaphore(0);
+        var holders = new AtomicInteger();
+        BooleanSupplier pause =
+                () -> {
+                    holders.incrementAndGet();
+                    entered.release();
+                    resume.acquireUninterruptibly();
+                    return true;
+                };
+        var first = new FutureTask<>(() -> request.accept(pause), true);
+        var second = new FutureTask<>(() -> request.accept(pause), true);
+        Thread.startVirtualThread(first);
+        entered.acquire();
+        Thread waiter = Thread.startVirtualThread(second);
+        while (waiter.getState() != Thread.State.TIMED_WAITING && holders.get() == 1) {
+            Thread.yield();
+        }
+
+        int concurrentHolders = holders.get();
+        assertTrue(accounts.testActiveRoles("small", "hash", roles -> roles.count() == 1));
+        resume.release(2);
+
+        assertEquals(1, concurrentHolders);
+        assertTrue(first.get() && second.get());
+    }
+}
