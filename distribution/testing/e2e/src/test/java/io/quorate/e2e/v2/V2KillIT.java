@@ -1,5 +1,6 @@
 package io.quorate.e2e.v2;
 
+import java.util.concurrent.FutureTask;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -57,7 +58,7 @@ final class V2KillIT {
         Writer(int number, List<FaultInjectingCluster.Node> nodes) {
             this.name = "w" + number;
             this.nodes = nodes;
-            this.nodeIndex = number;
+            this.nodeIndex = number % nodes.size();
         }
 
         @Override
@@ -132,7 +133,9 @@ final class V2KillIT {
             List<FaultInjectingCluster.Node> nodes = cluster.nodes();
             List<Writer> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) writers.add(new Writer(i, nodes));
-            List<Thread> threads = writers.stream().map(Thread.ofVirtual()::start).toList();
+            List<FutureTask<Writer>> tasks =
+                    writers.stream().map(writer -> new FutureTask<>(writer, writer)).toList();
+            tasks.forEach(Thread::startVirtualThread);
 
             awaitMoreWrites();
             nodes.getFirst().kill();
@@ -143,7 +146,8 @@ final class V2KillIT {
                     () -> cluster.tryReplace(nodes.get(1)), () -> ": replacing the second member");
             awaitMoreWrites();
             stopped = true;
-            for (Thread thread : threads) thread.join();
+            // Rethrows the exception of a writer that has died.
+            for (FutureTask<Writer> task : tasks) task.get();
 
             Cluster.await(
                     () -> dumpStores(nodes).distinct().count() == 1,
