@@ -2,9 +2,13 @@ package io.quorate.engine.v2store;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -170,6 +174,51 @@ final class NodeTree {
         removedBytes += HeapSize.ofTreeNode(path, node, key);
         if (node.expires() != 0) {
             expiries.remove(new Expiry(node.expires(), path));
+        }
+    }
+
+    /**
+     * Visits all nodes in the order of their record keys. The temporary index shares names and
+     * values with the tree, and fits in the room that {@link HeapSize#ofTreeNode} reserves for
+     * deleting the nodes.
+     */
+    void walkInKeyOrder(BiConsumer<String, V2Node> visitor) {
+        List<IndexedNode> index = new ArrayList<>();
+        index.add(new IndexedNode(null, "", root, V2RecordCodec.key(V2Path.ROOT)));
+        for (int i = 0; i < index.size(); i++) {
+            IndexedNode parent = index.get(i);
+            if (!(parent.node instanceof V2Node.Directory directory)) continue;
+            String path = parent.path();
+            for (var children = directory.children().iterator(); children.hasNext(); ) {
+                Map.Entry<String, V2Node> child = children.next();
+                byte[] key = V2RecordCodec.key(V2Path.child(path, child.getKey()));
+                index.add(new IndexedNode(parent, child.getKey(), child.getValue(), key));
+            }
+        }
+        index.sort((a, b) -> Arrays.compareUnsigned(a.key, b.key));
+        for (IndexedNode entry : index) visitor.accept(entry.path(), entry.node);
+    }
+
+    /** Holds no path, because the paths of a deep tree are far larger than the tree. */
+    private static final class IndexedNode {
+        final @Nullable IndexedNode parent;
+        final String name;
+        final V2Node node;
+        final byte[] key;
+
+        IndexedNode(@Nullable IndexedNode parent, String name, V2Node node, byte[] key) {
+            this.parent = parent;
+            this.name = name;
+            this.node = node;
+            this.key = key;
+        }
+
+        String path() {
+            Deque<String> names = new ArrayDeque<>();
+            for (IndexedNode next = this; next.parent != null; next = next.parent) {
+                names.addFirst(next.name);
+            }
+            return V2Path.ROOT + String.join("/", names);
         }
     }
 

@@ -310,8 +310,8 @@ public final class V2Store {
     }
 
     /**
-     * Writes all nodes to a sink and consumes one index. A store loaded from these records
-     * continues after this one, with a history that starts at that index.
+     * Writes all nodes to a sink, in key order, and consumes one index. A store loaded from these
+     * records continues after this one, with a history that starts at that index.
      */
     public void exportWithNewIndex(V2RecordSink sink) {
         exportNodes(sink);
@@ -320,8 +320,8 @@ public final class V2Store {
     }
 
     /**
-     * Writes all nodes and the current index to a sink. A store loaded from these records has no
-     * history.
+     * Writes all nodes, in key order, and then the current index to a sink. A store loaded from
+     * these records has no history.
      */
     public void export(V2RecordSink sink) {
         exportNodes(sink);
@@ -352,15 +352,12 @@ public final class V2Store {
     }
 
     private void exportNodes(V2RecordSink sink) {
-        NodeTree.walk(
-                V2Path.ROOT,
-                nodes.root(),
-                (path, node) -> {
-                    if (!READ_ONLY_PATHS.contains(path)) {
-                        byte[] record = V2RecordCodec.encode(path, node);
-                        sink.put(V2RecordSink.Table.NODES, V2RecordCodec.key(path), record);
-                    }
-                });
+        nodes.walkInKeyOrder((path, node) -> {
+            if (!READ_ONLY_PATHS.contains(path)) {
+                byte[] record = V2RecordCodec.encode(path, node);
+                sink.put(V2RecordSink.Table.NODES, V2RecordCodec.key(path), record);
+            }
+        });
     }
 
     private V2Result set(V2Command.Set set, V2RecordSink sink) {

@@ -9,6 +9,9 @@ import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
 
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,6 +70,14 @@ public final class JsonReader {
 
     public JsonReader(String input) {
         this.parser = FACTORY.createParser(ObjectReadContext.empty(), input);
+    }
+
+    /** Creates a reader of UTF-8 that decodes it incrementally. Malformed bytes become U+FFFD. */
+    public JsonReader(InputStream utf8) {
+        this.parser =
+                FACTORY.createParser(
+                        ObjectReadContext.empty(),
+                        new InputStreamReader(utf8, StandardCharsets.UTF_8));
     }
 
     /**

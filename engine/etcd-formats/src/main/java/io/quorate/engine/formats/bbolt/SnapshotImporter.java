@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 
 /**
  * Imports a snapshot file into the state store of a new cluster, as {@code etcdutl snapshot
@@ -73,11 +72,11 @@ public final class SnapshotImporter {
      */
     public void importInto(SnapshotInstaller installer) {
         rejectUnknownBuckets();
-        Map<Keyspace, Map<byte[], byte[]>> v2Records =
-                v2Store.map(store -> collectV2Records(store::exportWithNewIndex)).orElse(Map.of());
         for (Keyspace keyspace : Keyspaces.ALL) {
-            if (v2Records.containsKey(keyspace)) {
-                importInto(keyspace, v2Records.get(keyspace), installer);
+            if (v2Store.isPresent() && isV2(keyspace)) {
+                if (keyspace.equals(Keyspaces.V2_NODES)) {
+                    v2Store.get().exportWithNewIndex(new InstallerSink(installer));
+                }
             } else if (keyspace.equals(Keyspaces.KEY)) importKeys(installer);
             else if (keyspace.equals(Keyspaces.META)) importMeta(installer);
             else if (keyspace.equals(Keyspaces.MEMBERS)) importMembers(installer);
@@ -90,40 +89,44 @@ public final class SnapshotImporter {
      * the file, so the members are kept.
      *
      * @param overrides sorted records for keyspaces that are not taken from the file
+     * @param v2Store the v2 store if the file does not contain it, or empty to use the file's
      */
     public static void importForSameCluster(
             BoltFile file,
             Map<Keyspace, Map<byte[], byte[]>> overrides,
+            Optional<V2Store> v2Store,
             SnapshotInstaller installer) {
         var importer =
                 new SnapshotImporter(file, List.of(), OptionalLong.empty(), Optional.empty());
         importer.rejectUnknownBuckets();
         for (Keyspace keyspace : Keyspaces.ALL) {
-            if (overrides.containsKey(keyspace)) {
+            if (v2Store.isPresent() && isV2(keyspace)) {
+                if (keyspace.equals(Keyspaces.V2_NODES)) {
+                    v2Store.get().export(new InstallerSink(installer));
+                }
+            } else if (overrides.containsKey(keyspace)) {
                 importInto(keyspace, overrides.get(keyspace), installer);
             } else if (keyspace.equals(Keyspaces.META)) importer.importMeta(installer);
             else importer.copyBucket(keyspace, installer);
         }
     }
 
-    /** Collects the records that a v2 store emits into sorted in-memory maps, by keyspace. */
-    public static Map<Keyspace, Map<byte[], byte[]>> collectV2Records(
-            Consumer<V2RecordSink> producer) {
-        Map<byte[], byte[]> nodeRecords = new TreeMap<>(Arrays::compareUnsigned);
-        Map<byte[], byte[]> eventRecords = new TreeMap<>(Arrays::compareUnsigned);
-        producer.accept(
-                new V2RecordSink() {
-                    @Override
-                    public void put(Table table, byte[] key, byte[] record) {
-                        (table == Table.NODES ? nodeRecords : eventRecords).put(key, record);
-                    }
+    private static boolean isV2(Keyspace keyspace) {
+        return keyspace.equals(Keyspaces.V2_NODES) || keyspace.equals(Keyspaces.V2_EVENTS);
+    }
 
-                    @Override
-                    public void delete(Table table, byte[] key) {
-                        throw new AssertionError("copying a v2 store never deletes records");
-                    }
-                });
-        return Map.of(Keyspaces.V2_NODES, nodeRecords, Keyspaces.V2_EVENTS, eventRecords);
+    /** Installs both v2 keyspaces, which are adjacent, while a v2 store exports them in order. */
+    private record InstallerSink(SnapshotInstaller installer) implements V2RecordSink {
+        @Override
+        public void put(Table table, byte[] key, byte[] record) {
+            installer.put(
+                    table == Table.NODES ? Keyspaces.V2_NODES : Keyspaces.V2_EVENTS, key, record);
+        }
+
+        @Override
+        public void delete(Table table, byte[] key) {
+            throw new AssertionError("copying a v2 store never deletes records");
+        }
     }
 
     /**

@@ -7,6 +7,7 @@ import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreLoader;
 
+import java.io.InputStream;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -39,7 +40,9 @@ final class V2StoreJsonReader {
      * @throws IllegalArgumentException if the text is not a v2 store
      */
     static void read(
-            String text, V2StoreLoader loader, BiConsumer<String, String> clusterNodeConsumer) {
+            InputStream text,
+            V2StoreLoader loader,
+            BiConsumer<String, String> clusterNodeConsumer) {
         JsonReader json = new JsonReader(text);
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             switch (json.name()) {

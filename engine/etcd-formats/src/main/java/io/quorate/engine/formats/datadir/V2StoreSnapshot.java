@@ -9,6 +9,11 @@ import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreLoader;
 
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,20 +32,38 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
     private static final V2Node EMPTY_DIRECTORY = new V2Node.Directory(ChildMap.EMPTY, 0, 0, 0);
 
     /**
-     * Parses a snapshot's JSON.
+     * Parses a snapshot's JSON, in UTF-8.
      *
      * @throws IllegalArgumentException if the text is not a v2 store
      */
-    public static V2StoreSnapshot parse(String json) {
+    public static V2StoreSnapshot parse(byte[] json) {
         V2StoreLoader loader = new V2StoreLoader();
         SortedMap<String, String> clusterNodes = new TreeMap<>();
-        V2StoreJsonReader.read(json, loader, clusterNodes::put);
+        V2StoreJsonReader.read(new ByteArrayInputStream(json), loader, clusterNodes::put);
         return new V2StoreSnapshot(new V2Store(loader), clusterNodes);
     }
 
-    /** Returns the JSON from which etcd can recover this store. */
-    public String toJson() {
-        JsonWriter json = JsonWriter.goCompatible().beginObject().name("Root");
+    /** Writes the JSON from which etcd can recover this store, in UTF-8 and in small chunks. */
+    public void writeJson(OutputStream out) throws IOException {
+        try {
+            JsonWriter json = JsonWriter.goCompatible(chunk -> write(chunk, out));
+            writeStore(json);
+            write(json.toString(), out);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private static void write(String chunk, OutputStream out) {
+        try {
+            out.write(chunk.getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void writeStore(JsonWriter json) {
+        json.beginObject().name("Root");
         beginNode(V2Path.ROOT, EMPTY_DIRECTORY, json).beginObject();
         writeClusterNode(CLUSTER_ROOT, json.name("0"));
         var root = (V2Result.Found) store.peek(V2Path.ROOT);
@@ -48,7 +71,7 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
         json.endObject().endObject();
         writeEmptyHistory(json);
         json.name("CurrentIndex").unsigned(store.index()).name("CurrentVersion").value(2);
-        return json.endObject().toString();
+        json.endObject();
     }
 
     /**

@@ -22,6 +22,7 @@ import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,8 +45,13 @@ class EtcdDataDirectoryFuzzTest {
 
     @FuzzTarget(allowedExceptions = IllegalArgumentException.class, saveGeneratedInputs = false)
     void storeJson(byte[] input) {
-        V2StoreSnapshot store = V2StoreSnapshot.parse(new String(input, UTF_8));
-        V2StoreSnapshot reparsed = assertDoesNotThrow(() -> V2StoreSnapshot.parse(store.toJson()));
+        V2StoreSnapshot store = V2StoreSnapshot.parse(input);
+        V2StoreSnapshot reparsed =
+                assertDoesNotThrow(() -> {
+                    var json = new ByteArrayOutputStream();
+                    store.writeJson(json);
+                    return V2StoreSnapshot.parse(json.toByteArray());
+                });
         assertEquals(store.store().index(), reparsed.store().index());
     }
 
@@ -57,7 +63,9 @@ class EtcdDataDirectoryFuzzTest {
     void unsupportedTimeOrNodeNameIsRejected() {
         for (String json :
                 List.of(STORE_JSON.replace(".5+", ",5+"), STORE_JSON.replace("\"k\"", "\"k/\""))) {
-            assertThrows(IllegalArgumentException.class, () -> V2StoreSnapshot.parse(json));
+            assertThrows(
+                    IllegalArgumentException.class,
+                    () -> V2StoreSnapshot.parse(json.getBytes(UTF_8)));
         }
     }
 

@@ -9,6 +9,7 @@ import io.quorate.engine.v2store.V2Store;
 
 import org.junit.jupiter.api.Test;
 
+import java.io.ByteArrayOutputStream;
 import java.util.TreeMap;
 import java.util.concurrent.FutureTask;
 
@@ -22,9 +23,11 @@ final class V2StoreDepthTest {
             store.apply(new V2Command.Set(path, "v", false, 0, false, 1), V2RecordSink.DISCARD);
         }
         var roundTrip =
-                new FutureTask<>(() ->
-                        V2StoreSnapshot.parse(
-                                new V2StoreSnapshot(store, new TreeMap<>()).toJson()));
+                new FutureTask<>(() -> {
+                    var json = new ByteArrayOutputStream();
+                    new V2StoreSnapshot(store, new TreeMap<>()).writeJson(json);
+                    return V2StoreSnapshot.parse(json.toByteArray());
+                });
 
         Thread.ofPlatform().stackSize(160 << 10).start(roundTrip);
 

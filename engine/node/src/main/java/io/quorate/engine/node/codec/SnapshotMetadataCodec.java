@@ -1,6 +1,6 @@
 package io.quorate.engine.node.codec;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 
 import io.quorate.api.proto.raft.SnapshotMetadata;
 import io.quorate.engine.raft.protocol.ConfState;
@@ -25,7 +25,7 @@ final class SnapshotMetadataCodec {
                 .addAllLearnersNext(conf.learnersNext())
                 .setAutoLeave(conf.autoLeave());
         return io.quorate.api.proto.raft.Snapshot.newBuilder()
-                .setData(ByteString.copyFrom(snapshot.data()))
+                .setData(UnsafeByteOperations.unsafeWrap(snapshot.data()))
                 .setMetadata(metadata)
                 .build()
                 .toByteArray();

@@ -1,11 +1,14 @@
 package io.quorate.engine.node.snapshot;
 
+import static java.lang.System.Logger.Level.WARNING;
+
 import io.quorate.engine.node.codec.ConfStates;
 import io.quorate.engine.raft.LogStorage.SnapshotPendingException;
 import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
@@ -17,6 +20,7 @@ import java.util.function.Supplier;
  * compacted only up to the last checkpoint. Confined to the Raft thread.
  */
 public final class OutgoingSnapshots {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     /** A view that Raft has not sent after this many ticks is closed. */
     private static final int MAX_AGE_TICKS = 10;
@@ -43,9 +47,16 @@ public final class OutgoingSnapshots {
             view.close();
             throw new SnapshotPendingException();
         }
+        byte[] data;
+        try {
+            data = format.data(view);
+        } catch (IOException e) {
+            view.close();
+            LOG.log(WARNING, "failed to prepare a snapshot; will retry", e);
+            throw new SnapshotPendingException();
+        }
         pendingViews.add(new PendingView(view));
-        return new Snapshot(
-                position.index(), position.term(), ConfStates.of(view), format.data(view));
+        return new Snapshot(position.index(), position.term(), ConfStates.of(view), data);
     }
 
     /** Removes and returns the view of the snapshot at an index. The caller closes it. */

@@ -34,7 +34,7 @@ public interface SnapshotFormat {
             };
 
     /** Returns the {@link Snapshot#data} of the Raft message. Blocks the Raft loop. */
-    byte[] data(ReadView view);
+    byte[] data(ReadView view) throws IOException;
 
     /** Writes the body that follows the Raft message. */
     void write(ReadView view, OutputStream body) throws IOException;

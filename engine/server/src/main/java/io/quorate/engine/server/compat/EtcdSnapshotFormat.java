@@ -17,15 +17,17 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The snapshot format that upstream etcd members exchange: the v2 store as JSON in the Raft
@@ -44,22 +46,51 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
      * Creates the format.
      *
      * @param incomingFile the temporary file for a received snapshot, whose pages need random
-     *     access
+     *     access. The JSON of an outgoing snapshot is staged next to it
      */
     public EtcdSnapshotFormat(Path incomingFile) {
         this.incomingFile = incomingFile;
     }
 
     @Override
-    public byte[] data(ReadView view) {
+    public byte[] data(ReadView view) throws IOException {
         EtcdMembership membership = EtcdMembership.fromBuckets(view);
-        V2Store v2Store =
-                membership.releaseLine().hasV2Store()
-                        ? StateMachine.loadV2Store(view)
-                        : new V2Store();
-        return new V2StoreSnapshot(v2Store, membership.toV2Keys())
-                .toJson()
-                .getBytes(StandardCharsets.UTF_8);
+        if (!membership.releaseLine().hasV2Store()) {
+            var json = new ByteArrayOutputStream();
+            new V2StoreSnapshot(new V2Store(), membership.toV2Keys()).writeJson(json);
+            return json.toByteArray();
+        }
+        // With a file, the copy of the v2 store and its JSON are never in memory together.
+        Path jsonFile = incomingFile.resolveSibling(incomingFile.getFileName() + ".v2.tmp");
+        createPrivateFile(jsonFile);
+        try {
+            try (OutputStream out = Files.newOutputStream(jsonFile)) {
+                new V2StoreSnapshot(StateMachine.loadV2Store(view), membership.toV2Keys())
+                        .writeJson(out);
+            }
+            return readInChunks(jsonFile);
+        } finally {
+            Files.deleteIfExists(jsonFile);
+        }
+    }
+
+    /** {@link Files#readAllBytes} would also allocate a direct buffer of the size of the file. */
+    private static byte[] readInChunks(Path file) throws IOException {
+        byte[] bytes = new byte[Math.toIntExact(Files.size(file))];
+        try (var in = new DataInputStream(Files.newInputStream(file))) {
+            for (int offset = 0; offset < bytes.length; offset += BUFFER_BYTES) {
+                in.readFully(bytes, offset, Math.min(BUFFER_BYTES, bytes.length - offset));
+            }
+        }
+        return bytes;
+    }
+
+    private static void createPrivateFile(Path file) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.deleteIfExists(file);
+        Files.createFile(
+                file,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
     @Override
@@ -77,11 +108,7 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
     @Override
     public void read(Snapshot snapshot, InputStream body, SnapshotInstaller installer)
             throws IOException {
-        Files.createDirectories(incomingFile.getParent());
-        Files.deleteIfExists(incomingFile);
-        Files.createFile(
-                incomingFile,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        createPrivateFile(incomingFile);
         try {
             try (OutputStream out = Files.newOutputStream(incomingFile)) {
                 body.transferTo(out);
@@ -101,15 +128,15 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
         try (ReadView buckets = new BoltStateStore(file).view()) {
             EtcdMembership membership = EtcdMembership.fromBuckets(buckets);
             Map<Keyspace, Map<byte[], byte[]>> overrides = new HashMap<>();
+            Optional<V2Store> v2Store = Optional.empty();
             if (membership.releaseLine().hasV2Store()) {
-                V2StoreSnapshot store =
-                        V2StoreSnapshot.parse(new String(snapshot.data(), StandardCharsets.UTF_8));
+                V2StoreSnapshot store = V2StoreSnapshot.parse(snapshot.data());
                 membership = EtcdMembership.fromV2Keys(store.clusterNodes());
                 overrides.putAll(membership.toBuckets(buckets));
-                overrides.putAll(SnapshotImporter.collectV2Records(store.store()::export));
+                v2Store = Optional.of(store.store());
             }
             validateSnapshot(snapshot, buckets.applied().index(), membership);
-            SnapshotImporter.importForSameCluster(file, overrides, installer);
+            SnapshotImporter.importForSameCluster(file, overrides, v2Store, installer);
         }
     }
 

@@ -99,6 +99,22 @@ final class EtcdSnapshotFormatTest {
     }
 
     @Test
+    void v2StoreIsInstalledInKeyOrderWhereThatDiffersFromTreeOrder() throws IOException {
+        apply(new Command.ClusterVersion("3.5.0"));
+        String hashedPath = "/1/a/" + "n".repeat(1000);
+        for (String path : List.of("/1/a/b", "/1/a-b/c", "/1/a.b", hashedPath + "/x", "/1/z")) {
+            // Spans several chunks and read buffers, with surrogate pairs on their boundaries.
+            String value = "<\uD83D\uDE00".repeat(10_000);
+            apply(new Command.V2Write(new V2Command.Set(path, value, false, 0, false, 1)));
+        }
+
+        transferSnapshot(sender.applied().index(), CONF_STATE, snapshotJson());
+
+        assertEquals(sender.v2Store().hash(), receiver.v2Store().hash());
+        assertFalse(Files.exists(directory.resolve("incoming.db.v2.tmp")));
+    }
+
+    @Test
     void membersAreReadFromJsonUpToEtcd35() throws IOException {
         apply(new Command.ClusterVersion("3.5.0"));
         List<Member> members = sender.members();
@@ -139,7 +155,7 @@ final class EtcdSnapshotFormatTest {
         return StateMachine.open(memoryProvider.openState(TestStorageEnv.forDirectory(directory)));
     }
 
-    private byte[] snapshotJson() {
+    private byte[] snapshotJson() throws IOException {
         try (ReadView view = sender.view()) {
             return format.data(view);
         }

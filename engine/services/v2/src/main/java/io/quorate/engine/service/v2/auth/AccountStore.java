@@ -1,12 +1,7 @@
 package io.quorate.engine.service.v2.auth;
 
-import java.util.function.Supplier;
-import java.util.function.Predicate;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.TimeUnit;
-import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.Caller;
@@ -23,9 +18,14 @@ import io.quorate.engine.v2store.V2StoreEvent;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -91,9 +91,11 @@ public final class AccountStore {
     boolean testActiveRoles(String name, String hash, Predicate<Stream<V2Role>> check) {
         return read(
                 isLarge(USERS_DIRECTORY, name),
-                () -> activeUser(name)
-                        .filter(user -> user.hash().equals(hash) && testActiveRoles(user, check))
-                        .isPresent());
+                () ->
+                        activeUser(name)
+                                .filter(user ->
+                                        user.hash().equals(hash) && testActiveRoles(user, check))
+                                .isPresent());
     }
 
     private boolean testActiveRoles(V2User user, Predicate<Stream<V2Role>> check) {

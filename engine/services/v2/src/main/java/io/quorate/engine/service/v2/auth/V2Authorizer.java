@@ -155,7 +155,9 @@ public final class V2Authorizer {
             boolean isAllowed =
                     isGuest
                             ? accounts.testGuestRoles(permissionCheck)
-                            : credentials.filter(user -> isAllowedV2User(user, permissionCheck)).isPresent();
+                            : credentials
+                                    .filter(user -> isAllowedV2User(user, permissionCheck))
+                                    .isPresent();
             if (isAllowed) {
                 return Optional.of(v3Auth.root());
             }
@@ -198,7 +200,8 @@ public final class V2Authorizer {
     private boolean isAllowedV2User(
             Credentials credentials, Predicate<Stream<V2Role>> permissionCheck) {
         return accounts.activePasswordHash(credentials.name)
-                .filter(hash -> passwordMatches(credentials, hash.getBytes(StandardCharsets.US_ASCII)))
+                .filter(hash ->
+                        passwordMatches(credentials, hash.getBytes(StandardCharsets.US_ASCII)))
                 .filter(hash -> accounts.testActiveRoles(credentials.name, hash, permissionCheck))
                 .isPresent();
     }

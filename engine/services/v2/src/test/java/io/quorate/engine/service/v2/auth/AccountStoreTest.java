@@ -57,7 +57,9 @@ final class AccountStoreTest {
     void accountsAreUpdatedOneAtATime() throws Exception {
         assertSerialized(pause ->
                 accounts.updateRole(
-                        "guest", role -> pause.getAsBoolean() ? role : V2Role.GUEST, Caller.ANONYMOUS));
+                        "guest",
+                        role -> pause.getAsBoolean() ? role : V2Role.GUEST,
+                        Caller.ANONYMOUS));
     }
 
     @Test
