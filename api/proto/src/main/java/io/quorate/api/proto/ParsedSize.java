@@ -14,6 +14,9 @@ import java.io.IOException;
 public final class ParsedSize {
     private static final int FIELD_BYTES = 96;
 
+    /** An operation of a transaction also becomes a command, a result and part of the response. */
+    private static final int OPERATION_BYTES = 512;
+
     /** An unknown field is kept in a tree, with a list for each wire type. */
     private static final int UNKNOWN_FIELD_BYTES = 384;
 
@@ -66,7 +69,8 @@ public final class ParsedSize {
                 in.skipField(tag);
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE && depth < MAX_DEPTH) {
                 bytes += FIELD_BYTES;
-                int outerLimit = in.pushLimit(in.readRawVarint32());
+if (field.getMessageType().equals(RequestOp.getDescriptor())) bytes += OPERATION_BYTES;
+int outerLimit = in.pushLimit(in.readRawVarint32());
                 addFields(field.getMessageType(), depth + 1);
                 in.popLimit(outerLimit);
             } else {

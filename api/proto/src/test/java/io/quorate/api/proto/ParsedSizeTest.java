@@ -31,7 +31,7 @@ final class ParsedSizeTest {
     @Test
     void nestedFieldsAreCounted() {
         RequestOp nested = RequestOp.newBuilder().setRequestTxn(txnWithEmptyCompares(1000)).build();
-        assertEquals(1002 * 96, overhead(TxnRequest.newBuilder().addSuccess(nested).build()));
+        assertEquals(1002 * 96 + 512, overhead(TxnRequest.newBuilder().addSuccess(nested).build()));
     }
 
     @Test
@@ -45,5 +45,11 @@ final class ParsedSizeTest {
     void fieldsBeforeAnErrorAreCounted() {
         byte[] message = Arrays.copyOf(txnWithEmptyCompares(1000).toByteArray(), 1999);
         assertTrue(ParsedSize.estimate(TxnRequest.getDescriptor(), message) > 999 * 96);
+    }
+
+    @Test
+    void operationsOfBothBranchesIncludeTheirResults() {
+        RequestOp op = RequestOp.getDefaultInstance();
+        assertEquals(2 * (96 + 512), overhead(TxnRequest.newBuilder().addSuccess(op).addFailure(op).build()));
     }
 }

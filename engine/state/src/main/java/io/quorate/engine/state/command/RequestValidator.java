@@ -23,6 +23,12 @@ public final class RequestValidator {
     /** The default of {@code --max-txn-ops}. */
     public static final int MAX_TXN_OPS = 128;
 
+    /**
+     * Limits the compares and operations of a transaction at all levels together, which etcd does
+     * not. Every member must decode them, even one with much less memory than the proposer.
+     */
+    private static final int MAX_TOTAL_OPS = 1 << 16;
+
     private static final Comparator<byte[]> KEY_ORDER = Arrays::compareUnsigned;
 
     private static final Pattern VERSION_PATTERN =
@@ -95,6 +101,8 @@ public final class RequestValidator {
      */
     public static void check(Command.Txn txn, int maxOps) {
         checkOps(txn, maxOps);
+        // Whatever maxOps allows without nesting is accepted.
+        if (totalOps(txn) > Math.max(MAX_TOTAL_OPS, 3L * maxOps)) throw EtcdError.TOO_MANY_OPS.exception();
         collectWrites(txn.success());
         collectWrites(txn.failure());
     }
@@ -126,6 +134,18 @@ public final class RequestValidator {
         for (Command.Compare compare : txn.compares()) requireKey(compare.key());
         for (Command.Op op : txn.success()) checkOp(op, maxOps - txnSize);
         for (Command.Op op : txn.failure()) checkOp(op, maxOps - txnSize);
+    }
+
+    private static long totalOps(Command.Txn txn) {
+        return txn.compares().size() + totalOps(txn.success()) + totalOps(txn.failure());
+    }
+
+    private static long totalOps(List<Command.Op> branch) {
+        long count = branch.size();
+        for (Command.Op op : branch) {
+            if (op instanceof Command.TxnOp(var nested)) count += totalOps(nested);
+        }
+        return count;
     }
 
     private static void checkOp(Command.Op op, int maxOps) {

@@ -321,4 +321,17 @@ class RequestValidatorTest {
         assertEquals(true, RequestValidator.isReadOnly(txnOf(op(get("a").build()))));
         assertEquals(false, RequestValidator.isReadOnly(txnOf(op(get("a").build()), op(put))));
     }
+
+    @Test
+    void limitsOperationsAcrossAllLevels() {
+        // 32 + 32 * 32 + 32 * 32 * 63 operations; each level is within its own limit.
+        Command.Txn tooLarge = repeat(32, op(repeat(32, op(repeat(63, op(get("a").build()))))));
+        assertRejected(EtcdError.TOO_MANY_OPS, tooLarge);
+        RequestValidator.check(tooLarge, 30_000);
+        RequestValidator.check(repeat(32, op(repeat(32, op(repeat(62, op(get("a").build())))))), 128);
+    }
+
+    private static Command.Txn repeat(int count, Command.Op op) {
+        return txn(List.of(), Collections.nCopies(count, op), NO_OPS);
+    }
 }
