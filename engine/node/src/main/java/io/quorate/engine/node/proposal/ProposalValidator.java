@@ -43,6 +43,9 @@ public final class ProposalValidator {
      */
     private static final int MAX_NAME_BYTES = 32 << 10;
 
+    /** The total length of a member's peer URLs. It keeps the member list a small response. */
+    private static final int MAX_PEER_URLS_CHARS = 4 << 10;
+
     private ProposalValidator() {}
 
     /**
@@ -167,6 +170,9 @@ public final class ProposalValidator {
     }
 
     private static void checkPeerUrls(List<String> urls) {
+        if (urls.stream().mapToLong(String::length).sum() > MAX_PEER_URLS_CHARS) {
+            throw EtcdError.BAD_MEMBER_URLS.exception();
+        }
         urls.forEach(ProposalValidator::checkUnicode);
         try {
             RequestValidator.parsePeerUrls(urls);
