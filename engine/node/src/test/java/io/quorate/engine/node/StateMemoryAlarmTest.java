@@ -1,5 +1,7 @@
 package io.quorate.engine.node;
 
+import java.util.Optional;
+import io.quorate.engine.state.model.Permission;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
@@ -118,5 +120,25 @@ class StateMemoryAlarmTest {
         used.set(801);
         limit.update(true, false, 6);
         assertFalse(limit.admits(put), "the limit is the share again");
+    }
+
+    @Test
+    void alarmOfAnotherMemberLimitsGrowthOfRoles() {
+        var config = TestMember.CONFIG.with(MemoryBudget.ofHeap(1 << 30));
+        try (TestMember large = new TestMember(config, new SimulatedLog(), new SimulatedStore()).awaitReady()) {
+            await(large.node.propose(raiseNoSpace(7)));
+            for (int i = 0; large.node.state().auth().memoryBytes() <= 4 << 20; i++) {
+                var permission = new Permission(Permission.READ, new byte[200_000], new byte[0]);
+                await(large.node.propose(new AuthCommand.RoleAdd("role" + i)));
+                await(large.node.propose(new AuthCommand.RoleGrantPermission("role" + i, Optional.of(permission))));
+            }
+            Command add = new AuthCommand.RoleAdd("extra");
+            assertEquals(EtcdError.NO_SPACE, errorOf(large.node.propose(add)));
+
+            await(large.node.propose(new Command.ClearAlarm(new Alarm(7, Alarm.NOSPACE))));
+            await(large.node.propose(add));
+            await(large.node.propose(raiseNoSpace(7)));
+            await(large.node.propose(new AuthCommand.RoleDelete("role0")));
+        }
     }
 }

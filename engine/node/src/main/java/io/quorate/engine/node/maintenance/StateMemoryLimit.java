@@ -1,5 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
+import io.quorate.engine.state.model.Alarm;
+import java.util.List;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
@@ -17,6 +19,9 @@ import java.util.function.LongUnaryOperator;
  */
 public final class StateMemoryLimit {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** The heap size up to which users and roles may grow under the NOSPACE alarm. */
+    private static final long AUTH_ALLOWANCE_BYTES = 4 << 20;
 
     private final long shareBytes;
     private final LongSupplier usedBytes;
@@ -52,6 +57,19 @@ public final class StateMemoryLimit {
     /** Returns whether a command may be proposed: the state has room, or the command needs none. */
     public boolean admits(Command command) {
         return usedBytes.getAsLong() <= maxBytes || !mayGrowState(command);
+    }
+
+    /**
+     * Returns whether a command may be proposed in view of the other members' memory. As in etcd,
+     * the NOSPACE alarm does not block auth changes when they are applied. Without this limit, they
+     * could exhaust the heap of the member that raised it.
+     *
+     * @param authBytes the heap that users and roles retain
+     */
+    public static boolean admitsUnderAlarms(Command command, List<Alarm> alarms, long authBytes) {
+        return authBytes <= AUTH_ALLOWANCE_BYTES
+                || !(command instanceof AuthCommand && mayGrowState(command))
+                || alarms.stream().noneMatch(alarm -> alarm.type() == Alarm.NOSPACE);
     }
 
     private static boolean mayGrowState(Command command) {

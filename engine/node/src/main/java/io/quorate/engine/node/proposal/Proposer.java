@@ -162,7 +162,7 @@ public final class Proposer {
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
         }
-        if (!diskMonitor.admits(command)) {
+        if (!diskMonitor.admits(command) || !StateMemoryLimit.admitsUnderAlarms(command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
         if (!quota.admits(command)) return rejectAfter(raiseQuotaAlarm());
