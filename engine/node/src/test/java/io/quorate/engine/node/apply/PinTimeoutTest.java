@@ -1,0 +1,85 @@
+package io.quorate.engine.node.apply;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.engine.node.TestStorage;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.mvcc.RevisionPins.Pin;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
+
+class PinTimeoutTest {
+    /** The clock overflows during each test. */
+    private static final long START_NANOS = Long.MAX_VALUE - 1;
+
+    private final StateMachine state = StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+    private final PinTimeout timeout = new PinTimeout(state);
+
+    @AfterEach
+    void close() {
+        state.close();
+    }
+
+    @Test
+    void idlePinIsRevokedAfterThreeSeconds() {
+        Pin pin = pinAndCompact();
+        Pin current = state.pins().pin(state.revision());
+
+        assertTrue(isBlockedAt(0));
+        assertTrue(isBlockedAt(2));
+        assertTrue(state.isCompactionBlocked());
+        isBlockedAt(3);
+
+        assertFalse(pin.isValid());
+        assertTrue(current.isValid(), "a pin that does not block is kept");
+        assertFalse(isBlockedAt(3));
+    }
+
+    @Test
+    void activePinIsRevokedAfterTwoMinutesOfEachCompaction() {
+        for (int start : new int[] {0, 200}) {
+            Pin pin = pinAndCompact();
+            for (int second = start; second <= start + 120; second++) {
+                assertTrue(pin.isValid(), "at second " + second);
+                assertTrue(isBlockedAt(second));
+            }
+            assertFalse(pin.isValid());
+            assertFalse(isBlockedAt(start + 120));
+            while (state.isCompactionPending()) state.compactStep(100);
+        }
+    }
+
+    @Test
+    void closingThePinUnblocksCompaction() {
+        Pin pin = pinAndCompact();
+        assertTrue(isBlockedAt(0));
+
+        pin.close();
+
+        assertFalse(isBlockedAt(0));
+    }
+
+    private boolean isBlockedAt(int second) {
+        return timeout.isBlocked(START_NANOS + TimeUnit.SECONDS.toNanos(second));
+    }
+
+    private Pin pinAndCompact() {
+        Pin pin = state.pins().pin(state.revision());
+        apply(new Command.Put(new byte[] {1}, new byte[0], 0, false, false, false));
+        apply(new Command.Compact(state.revision(), false));
+        return pin;
+    }
+
+    private void apply(Command command) {
+        state.apply(command, new LogPosition(state.applied().index() + 1, 1));
+        state.commit(Durability.LAZY).join();
+    }
+}
