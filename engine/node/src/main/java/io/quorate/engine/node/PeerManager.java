@@ -69,6 +69,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
      */
     private static final int MAX_LOGGED_PEERS = 256;
 
+    /** Bounds the peers that are dialed although they are not known to be members. */
+    private static final int MAX_UNKNOWN_PEERS = 16;
+
     /** Ticks between two checks for peers whose recorded URLs may be stale. */
     private static final int STALE_URL_CHECK_TICKS = 20;
 
@@ -91,7 +94,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     // Guarded by this: the peers as recorded in the membership, and as they announced themselves
     // when they connected.
     private final Map<Long, Peer> recordedPeers = new HashMap<>();
-    private final Map<Long, Peer> announcedPeers = new HashMap<>();
+    private final Map<Long, Peer> announcedPeers = new LinkedHashMap<>();
     private int ticks;
     private final Semaphore snapshotPermit = new Semaphore(1);
     // The last warning per peer, so that repeated rejections are logged once.
@@ -203,6 +206,14 @@ final class PeerManager implements PeerSender, AutoCloseable {
                         hex(peer.memberId()),
                         "remote-peer-urls",
                         peer.urls()));
+    }
+
+    /** Drops the oldest unknown peer at the limit. If it is a member after all, it reconnects. */
+    private void makeRoomForUnknownPeer() {
+        var unknownIds = new LinkedHashSet<>(announcedPeers.keySet());
+        unknownIds.removeAll(recordedPeers.keySet());
+        state.members().forEach(member -> unknownIds.remove(member.id()));
+        if (unknownIds.size() >= MAX_UNKNOWN_PEERS) removePeer(unknownIds.getFirst());
     }
 
     private void removePeer(long id) {
@@ -341,7 +352,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
             synchronized (PeerManager.this) {
                 if (!registeredPeers.containsKey(from.memberId())) {
-                    putPeer(from);
+makeRoomForUnknownPeer();
+putPeer(from);
                 }
                 announcedPeers.put(from.memberId(), from);
             }

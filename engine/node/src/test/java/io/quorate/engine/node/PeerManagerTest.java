@@ -1,5 +1,6 @@
 package io.quorate.engine.node;
 
+import java.util.stream.LongStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -115,6 +116,32 @@ final class PeerManagerTest {
         }
     }
 
+    @Test
+    void oldestUnknownPeersAreDropped() {
+        List<PeerHandler> handlers = new ArrayList<>();
+        RecordingTransport transport = new RecordingTransport();
+        List<String> urls = List.of("http://member:2");
+        try (StateMachine state = StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+                PeerManager peerManager = new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, event -> {}, () -> {},
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                new NodeMetrics(new MetricRegistry()).snapshots,
+                                () -> 0,
+                                (clusterId, self, handler) -> {
+                                    handlers.add(handler);
+                                    return transport;
+                                })) {
+            peerManager.updatePeers(List.of(new Member(2, "b", urls, List.of(), false)));
+
+            for (long id = 2; id <= 40; id++) {
+                assertEquals(Optional.empty(), handlers.getFirst().admit(new Peer(id, urls)));
+            }
+
+            assertEquals(
+                    LongStream.concat(LongStream.of(2), LongStream.rangeClosed(25, 40)).boxed().toList(),
+                    transport.dialedPeers.stream().map(Peer::memberId).toList());
+        }
+    }
+
     private static byte[] encode(MessageType type) {
         return RaftMessageCodec.encode(
                 new Message(
@@ -144,7 +171,9 @@ final class PeerManagerTest {
         }
 
         @Override
-        public void removePeer(long memberId) {}
+        public void removePeer(long memberId) {
+dialedPeers.removeIf(peer -> peer.memberId() == memberId);
+}
 
         @Override
         public void send(long to, byte[] message) {}

@@ -68,6 +68,15 @@ public interface TransportEnv {
         return 1024;
     }
 
+    /**
+     * Returns how many bytes of large messages the transport should be receiving at a time, on all
+     * connections together. A message that is larger by itself should be rejected. The server
+     * derives this from its memory budget.
+     */
+    default int maxReceiveBytes() {
+        return 512 << 20;
+    }
+
     /** Returns the settings of this plugin. */
     Settings settings();
 

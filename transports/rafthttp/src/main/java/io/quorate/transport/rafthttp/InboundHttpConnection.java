@@ -217,16 +217,19 @@ final class InboundHttpConnection implements Runnable {
     }
 
     private boolean serveMessage(long from, HttpBodyInputStream body) throws IOException {
-        byte[] message = body.readNBytes(RaftMessageFraming.MAX_MESSAGE_BYTES);
-        if (body.read() >= 0) throw RaftMessageFraming.messageTooLarge();
-        context.deliver(from, message);
+        try (var reservation = context.receiveLimit().newReservation()) {
+context.deliver(from, RaftMessageFraming.readToEnd(body, reservation));
+}
         return respondNoContent();
     }
 
     private boolean serveSnapshot(long from, HttpBodyInputStream body) throws IOException {
-        byte[] header =
-                RaftMessageFraming.read(
-                        new DataInputStream(body), RaftMessageFraming.MAX_MESSAGE_BYTES);
+        try (var reservation = context.receiveLimit().newReservation()) {
+return serveSnapshot(from, RaftMessageFraming.read(new DataInputStream(body), reservation), body);
+}
+}
+
+private boolean serveSnapshot(long from, byte[] header, HttpBodyInputStream body) throws IOException {
         try {
             context.handler().onSnapshot(from, header, body);
             if (body.read() >= 0) throw new IOException("the snapshot was not read to its end");

@@ -1,5 +1,6 @@
 package io.quorate.transport.rafthttp;
 
+import io.quorate.transport.common.ReceiveLimit;
 import com.google.protobuf.CodedOutputStream;
 
 import java.io.ByteArrayOutputStream;
@@ -27,23 +28,29 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
 
     private static final int BUFFER_BYTES = 256;
 
+    /** The maximum size of an entry's tag and length. */
+    private static final int ENTRY_HEADER_BYTES = 6;
+
     private final DataInputStream in;
     private final long from;
     private final long to;
+private final ReceiveLimit.Reservation reservation;
 
     // The term and last index of the previous append.
     private long term;
     private long index;
 
-    MsgAppV2Decoder(DataInputStream in, long from, long to) {
+    MsgAppV2Decoder(DataInputStream in, long from, long to, ReceiveLimit.Reservation reservation) {
         this.in = in;
         this.from = from;
         this.to = to;
+this.reservation = reservation;
     }
 
     @Override
     public byte[] next() throws IOException {
-        int frameType = in.readUnsignedByte();
+        reservation.clear();
+int frameType = in.readUnsignedByte();
         while (frameType == KEEP_ALIVE) frameType = in.readUnsignedByte();
         return switch (frameType) {
             case FULL_MESSAGE -> readFullMessage();
@@ -53,7 +60,7 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
     }
 
     private byte[] readFullMessage() throws IOException {
-        byte[] message = RaftMessageFraming.read(in, RaftMessageFraming.MAX_MESSAGE_BYTES);
+        byte[] message = RaftMessageFraming.read(in, reservation);
         RaftMessageFraming.Summary summary = RaftMessageFraming.summarize(message);
         term = summary.term();
         index = summary.lastIndex();
@@ -72,10 +79,11 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
         out.writeUInt64(RaftMessageFraming.LOG_TERM_FIELD, term);
         out.writeUInt64(RaftMessageFraming.INDEX_FIELD, index);
         for (long remainingEntries = in.readLong(); remainingEntries != 0; remainingEntries--) {
-            out.writeByteArray(
+            reservation.add(ENTRY_HEADER_BYTES);
+out.writeByteArray(
                     RaftMessageFraming.ENTRIES_FIELD,
                     RaftMessageFraming.read(
-                            in, RaftMessageFraming.MAX_MESSAGE_BYTES - message.size()));
+                            in, reservation));
             index++;
         }
         out.writeUInt64(RaftMessageFraming.COMMIT_FIELD, in.readLong());

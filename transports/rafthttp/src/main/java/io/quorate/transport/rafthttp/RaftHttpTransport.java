@@ -1,5 +1,6 @@
 package io.quorate.transport.rafthttp;
 
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
@@ -48,7 +49,7 @@ final class RaftHttpTransport implements Transport {
         this.listeners = new PeerListeners(env, settings);
         this.context =
                 new TransportContext(
-                        env, settings, new GuardedHandler(handler), new SocketDeadlines());
+                        env, settings, new GuardedHandler(handler), new SocketDeadlines(), new ReceiveLimit(env.maxReceiveBytes(), settings.idleTimeout()));
         listeners.accept(this::serve);
     }
 

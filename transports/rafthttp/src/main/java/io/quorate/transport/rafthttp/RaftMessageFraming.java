@@ -1,5 +1,8 @@
 package io.quorate.transport.rafthttp;
 
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import io.quorate.transport.common.ReceiveLimit;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 
@@ -7,15 +10,14 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.ProtocolException;
+
 
 /**
  * The length-prefixed framing of {@code raftpb.Message}, and the few fields that this transport
  * inspects.
  */
 final class RaftMessageFraming {
-    /** The maximum message size, as in etcd. */
-    static final int MAX_MESSAGE_BYTES = 512 << 20;
+    private static final int CHUNK_BYTES = 64 << 10;
 
     // Field numbers.
     static final int TYPE_FIELD = 1;
@@ -86,15 +88,22 @@ final class RaftMessageFraming {
      * Reads a length-prefixed message. Memory is allocated as data arrives, not for the declared
      * length.
      */
-    static byte[] read(DataInputStream in, int maxBytes) throws IOException {
+    static byte[] read(DataInputStream in, ReceiveLimit.Reservation reservation) throws IOException {
         long length = in.readLong();
-        if (length < 0 || length > maxBytes) throw messageTooLarge();
+        reservation.add(length);
         byte[] message = in.readNBytes((int) length);
         if (message.length < length) throw new EOFException("the body ends inside a message");
         return message;
     }
 
-    static ProtocolException messageTooLarge() {
-        return new ProtocolException("message larger than " + MAX_MESSAGE_BYTES + " bytes");
+    /** Reads a message that extends to the end of a body. */
+    static byte[] readToEnd(InputStream body, ReceiveLimit.Reservation reservation) throws IOException {
+        var message = new ByteArrayOutputStream();
+        while (true) {
+            byte[] chunk = body.readNBytes(CHUNK_BYTES);
+            if (chunk.length == 0) return message.toByteArray();
+            reservation.add(chunk.length);
+            message.writeBytes(chunk);
+        }
     }
 }

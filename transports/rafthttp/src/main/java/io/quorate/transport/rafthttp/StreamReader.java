@@ -90,9 +90,8 @@ final class StreamReader implements Runnable {
         if (response.status() != HTTP_OK) return;
         consecutiveFailures = 0;
         lastError = "";
-        StreamType.Decoder decoder =
-                streamType.decoder(body, peer.memberId(), context.localMemberId());
-        try {
+        try (var reservation = context.receiveLimit().newReservation()) {
+StreamType.Decoder decoder = streamType.decoder(body, peer.memberId(), context.localMemberId(), reservation);
             while (true) context.deliver(peer.memberId(), decoder.next());
         } finally {
             if (!dialer.isClosed()) context.metrics().receiveFailed(peer.memberId());

@@ -1,5 +1,6 @@
 package io.quorate.transport.rafthttp;
 
+import io.quorate.transport.common.ReceiveLimit;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -30,17 +31,19 @@ enum StreamType {
         return pathPrefix + Long.toHexString(receiverId);
     }
 
-    Decoder decoder(InputStream body, long from, long to) {
+    /** Returns a decoder that keeps each message in the reservation until the next is requested. */
+Decoder decoder(InputStream body, long from, long to, ReceiveLimit.Reservation reservation) {
         var in = new DataInputStream(body);
         return switch (this) {
-            case MESSAGES -> () -> nextMessage(in);
-            case APPENDS -> new MsgAppV2Decoder(in, from, to);
+            case MESSAGES -> () -> nextMessage(in, reservation);
+            case APPENDS -> new MsgAppV2Decoder(in, from, to, reservation);
         };
     }
 
-    private static byte[] nextMessage(DataInputStream in) throws IOException {
+    private static byte[] nextMessage(DataInputStream in, ReceiveLimit.Reservation reservation) throws IOException {
         while (true) {
-            byte[] message = RaftMessageFraming.read(in, RaftMessageFraming.MAX_MESSAGE_BYTES);
+            reservation.clear();
+byte[] message = RaftMessageFraming.read(in, reservation);
             if (!RaftMessageFraming.hasType(RaftMessageFraming.MSG_HEARTBEAT, message)
                     || !RaftMessageFraming.summarize(message).isKeepAlive()) {
                 return message;

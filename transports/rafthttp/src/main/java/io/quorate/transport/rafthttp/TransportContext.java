@@ -1,5 +1,6 @@
 package io.quorate.transport.rafthttp;
 
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.transport.common.GuardedHandler;
@@ -12,7 +13,7 @@ record TransportContext(
         TransportEnv env,
         TransportSettings settings,
         GuardedHandler handler,
-        SocketDeadlines deadlines) {
+        SocketDeadlines deadlines, ReceiveLimit receiveLimit) {
     long localMemberId() {
         return env.self().memberId();
     }

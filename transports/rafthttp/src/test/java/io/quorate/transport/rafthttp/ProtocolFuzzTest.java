@@ -1,5 +1,7 @@
 package io.quorate.transport.rafthttp;
 
+import java.time.Duration;
+import io.quorate.transport.common.ReceiveLimit;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
@@ -56,7 +58,7 @@ class ProtocolFuzzTest {
     void stream(byte[] input) throws IOException {
         InputStream in = new ByteArrayInputStream(input);
         StreamType.Decoder decoder =
-                (in.read() == 0 ? StreamType.MESSAGES : StreamType.APPENDS).decoder(in, 1, 2);
+                (in.read() == 0 ? StreamType.MESSAGES : StreamType.APPENDS).decoder(in, 1, 2, new ReceiveLimit(512 << 20, Duration.ZERO).newReservation());
         while (in.available() > 0) RaftMessageFraming.summarize(decoder.next());
     }
 

@@ -1,5 +1,8 @@
 package io.quorate.transport.rafthttp;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import java.time.Duration;
+import io.quorate.transport.common.ReceiveLimit;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -123,12 +126,12 @@ final class ProtocolTest {
     @Tag("PE-05")
     void appendsUseMsgAppStreamOnceOpen() throws Exception {
         StreamType.Decoder messageDecoder =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
         transport.send(0xb2, parseHex(APPEND_HEX));
         assertArrayEquals(parseHex(APPEND_HEX), messageDecoder.next());
 
         StreamType.Decoder appendDecoder =
-                StreamType.APPENDS.decoder(requestStream("msgapp").body(), 0xa1, 0xb2);
+                StreamType.APPENDS.decoder(requestStream("msgapp").body(), 0xa1, 0xb2, reservation());
         transport.send(0xb2, parseHex(APPEND_HEX));
         transport.send(0xb2, parseHex(VOTE_HEX));
         assertArrayEquals(parseHex(VOTE_HEX), messageDecoder.next());
@@ -139,7 +142,7 @@ final class ProtocolTest {
     void blockedAppendStreamDoesNotDelayVotes() throws Exception {
         requestStream("msgapp");
         StreamType.Decoder messageDecoder =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
         byte[] largeAppend = Arrays.copyOf(parseHex(APPEND_HEX), 1 << 20);
         for (int i = 0; i < 1000; i++) transport.send(0xb2, largeAppend);
         transport.send(0xb2, parseHex(VOTE_HEX));
@@ -149,9 +152,9 @@ final class ProtocolTest {
     @Test
     void newStreamReplacesOldOne() throws Exception {
         StreamType.Decoder oldStream =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
         StreamType.Decoder newStream =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2);
+                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
         assertThrows(EOFException.class, oldStream::next);
         transport.send(0xb2, parseHex(VOTE_HEX));
         assertArrayEquals(parseHex(VOTE_HEX), newStream.next());
@@ -168,7 +171,14 @@ final class ProtocolTest {
     }
 
     @Test
-    void requestsWithBrowserHeadersAreRejected() throws Exception {
+void messageAboveReceiveLimitIsRejectedBeforeItIsRead() throws Exception {
+Exchange response = sendRequest("POST /raft/snapshot", senderHeaders("b2") + "Content-Length: 8\r\n", "\0\0\0\0\0\20\0\1");
+assertEquals(400, response.head().status());
+assertTrue(response.body().readText().contains("1048577 bytes"));
+}
+
+@Test
+void requestsWithBrowserHeadersAreRejected() throws Exception {
         for (String header : List.of("Origin: null\r\n", "Accept-Language: en\r\n")) {
             assertEquals(400, sendRequest("GET /raft/probing", header, "").head().status());
         }
@@ -301,6 +311,9 @@ final class ProtocolTest {
     }
 
     private static final class Env implements TransportEnv {
+@Override
+public int maxReceiveBytes() { return 1 << 20; }
+
         @Override
         public long clusterId() {
             return 0xc1;
@@ -369,4 +382,8 @@ final class ProtocolTest {
             handlerEvents.add(reason.name());
         }
     }
+
+    private static ReceiveLimit.Reservation reservation() {
+ return new ReceiveLimit(512 << 20, Duration.ZERO).newReservation();
+ }
 }

@@ -15,6 +15,9 @@ public final class AppendStatistics {
     private static final double NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
+    /** Bounds {@link #followers}, because a message can name any sender. */
+    private static final int MAX_FOLLOWERS = 256;
+
     private final LongSupplier nanoTime;
     private final RateWindow sentWindow;
     private final RateWindow receivedWindow;
@@ -53,7 +56,8 @@ public final class AppendStatistics {
     }
 
     private LatencyTracker trackerFor(long followerId) {
-        return followers.computeIfAbsent(followerId, key -> new LatencyTracker());
+        if (followers.size() > MAX_FOLLOWERS) followers.clear();
+return followers.computeIfAbsent(followerId, key -> new LatencyTracker());
     }
 
     /** Returns the rate of append messages sent as leader. */

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import java.util.Set;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
@@ -13,6 +14,9 @@ final class PeerMetrics implements TransportMetrics {
     private static final double[] ROUND_TRIP_BUCKETS = Histogram.exponentialBuckets(0.0001, 2, 16);
     private static final double NANOS_PER_SECOND = 1e9;
 
+    /** Bounds the label values, because any client of the peer port can claim a member ID. */
+    private static final int MAX_PEERS = 128;
+
     private final MetricRegistry metrics;
     private final String localId;
 
@@ -21,6 +25,8 @@ final class PeerMetrics implements TransportMetrics {
     private final Map<Long, Counter> sentBytesByPeer = new ConcurrentHashMap<>();
     private final Map<Long, Counter> receivedBytesByPeer = new ConcurrentHashMap<>();
 
+    private final Set<Long> labeledPeers = ConcurrentHashMap.newKeySet();
+
     PeerMetrics(MetricRegistry metrics, long memberId) {
         this.metrics = metrics;
         this.localId = hex(memberId);
@@ -28,28 +34,26 @@ final class PeerMetrics implements TransportMetrics {
 
     @Override
     public void sent(long to, long bytes) {
-        sentBytesByPeer.computeIfAbsent(to, this::sentBytesCounter).add(bytes);
+        sentBytesByPeer.computeIfAbsent(labelId(to), this::sentBytesCounter).add(bytes);
     }
 
     private Counter sentBytesCounter(long to) {
         return metrics.counter(
                 "etcd_network_peer_sent_bytes_total",
                 "The total number of bytes sent to peers.",
-                "To",
-                hex(to));
+                "To", hex(to));
     }
 
     @Override
     public void received(long from, long bytes) {
-        receivedBytesByPeer.computeIfAbsent(from, this::receivedBytesCounter).add(bytes);
+        receivedBytesByPeer.computeIfAbsent(labelId(from), this::receivedBytesCounter).add(bytes);
     }
 
     private Counter receivedBytesCounter(long from) {
         return metrics.counter(
                 "etcd_network_peer_received_bytes_total",
                 "The total number of bytes received from peers.",
-                "From",
-                hex(from));
+                "From", hex(from));
     }
 
     @Override
@@ -58,7 +62,7 @@ final class PeerMetrics implements TransportMetrics {
                         "etcd_network_peer_sent_failures_total",
                         "The total number of send failures from peers.",
                         "To",
-                        hex(to))
+                        hex(labelId(to)))
                 .add(messages);
     }
 
@@ -68,7 +72,7 @@ final class PeerMetrics implements TransportMetrics {
                         "etcd_network_peer_received_failures_total",
                         "The total number of receive failures from peers.",
                         "From",
-                        hex(from))
+                        hex(labelId(from)))
                 .increment();
     }
 
@@ -79,7 +83,7 @@ final class PeerMetrics implements TransportMetrics {
                         "Round-Trip-Time histogram between peers",
                         ROUND_TRIP_BUCKETS,
                         "To",
-                        hex(to))
+                        hex(labelId(to)))
                 .observe(nanos / NANOS_PER_SECOND);
     }
 
@@ -97,7 +101,7 @@ final class PeerMetrics implements TransportMetrics {
                         "Local",
                         localId,
                         "Remote",
-                        hex(to))
+                        hex(labelId(to)))
                 .increment();
     }
 
@@ -108,8 +112,14 @@ final class PeerMetrics implements TransportMetrics {
                         "Local",
                         localId,
                         "Remote",
-                        hex(peer))
+                        hex(labelId(peer)))
                 .set(connections);
+    }
+
+    /** Returns the ID under which a peer is reported. The peers beyond the limit share the ID 0. */
+    private long labelId(long id) {
+        if (labeledPeers.size() < MAX_PEERS) labeledPeers.add(id);
+        return labeledPeers.contains(id) ? id : 0;
     }
 
     private static String hex(long id) {

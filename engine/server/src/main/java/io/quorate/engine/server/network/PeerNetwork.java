@@ -46,6 +46,7 @@ public final class PeerNetwork implements TransportFactory {
     private final boolean reusePort;
     private final long sendQueueBytes;
     private final int maxInboundConnections;
+private final int maxReceiveBytes;
     private final ServerTls serverTls;
     private final MetricRegistry metrics;
     private final HttpFallback httpFallback;
@@ -85,6 +86,9 @@ public final class PeerNetwork implements TransportFactory {
                         Math.max(4L << 20, 3L * config.limits().maxRequestBytes()));
         // Each connection has a platform thread, whose stack is outside the heap.
         this.maxInboundConnections = Math.clamp(memory.heapBytes() / (3 << 20), 80, 1024);
+        // An entry is copied about six times between the socket and the state store. The limit does
+        // not depend on --max-request-bytes alone, because a peer's may be larger.
+        this.maxReceiveBytes = Math.clamp(Math.max(memory.heapBytes() / 6, 2L * config.limits().maxRequestBytes()), 16 << 20, 512 << 20);
         this.serverTls = serverTls;
         this.metrics = metrics;
         this.httpFallback = httpFallback;
@@ -167,6 +171,11 @@ public final class PeerNetwork implements TransportFactory {
         @Override
         public int maxInboundConnections() {
             return maxInboundConnections;
+        }
+
+        @Override
+        public int maxReceiveBytes() {
+            return maxReceiveBytes;
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.quorate.transport.common.framed;
 
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.PeerRejectedException;
 
 import java.io.BufferedInputStream;
@@ -129,7 +130,17 @@ final class FrameCodec {
     }
 
     Frame read(int maxBytes) throws IOException {
+        return readAfterLength(in.readInt(), maxBytes);
+    }
+
+    /** Reads a frame after adding its length to a reservation. */
+    Frame read(ReceiveLimit.Reservation reservation) throws IOException {
         int length = in.readInt();
+        reservation.add(Integer.toUnsignedLong(length));
+        return readAfterLength(length, MAX_FRAME_BYTES);
+    }
+
+    private Frame readAfterLength(int length, int maxBytes) throws IOException {
         int kind = in.readUnsignedByte();
         int checksum = in.readInt();
         if (length < 0 || length > maxBytes || kind >= KINDS.length) {

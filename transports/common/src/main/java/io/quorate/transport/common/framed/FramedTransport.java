@@ -1,5 +1,6 @@
 package io.quorate.transport.common.framed;
 
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
@@ -38,6 +39,7 @@ public final class FramedTransport implements Transport {
     private final PeerDialer dialer;
     private final PeerListeners listeners;
     private final InboundSockets inboundSockets;
+private final ReceiveLimit receiveLimit;
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<OutboundSnapshot> snapshots = ConcurrentHashMap.newKeySet();
     private final Set<InboundConnection> inboundConnections = ConcurrentHashMap.newKeySet();
@@ -57,7 +59,8 @@ public final class FramedTransport implements Transport {
         this.handler = guardedHandler;
         this.listeners = listeners;
         this.inboundSockets = new InboundSockets(settings.maxIncoming());
-        this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
+        this.receiveLimit = new ReceiveLimit(env.maxReceiveBytes(), settings.idleTimeout());
+this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
     }
 
     /**
@@ -98,7 +101,7 @@ public final class FramedTransport implements Transport {
     private void serve(Socket socket, boolean secure) {
         InboundConnection connection =
                 new InboundConnection(
-                        socket, secure, env, settings, handler, deadlines, pipeFactory);
+                        socket, secure, env, settings, handler, deadlines, pipeFactory, receiveLimit);
         inboundSockets.serve(
                 socket,
                 onRole -> {

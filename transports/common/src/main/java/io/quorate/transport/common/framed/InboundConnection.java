@@ -1,5 +1,6 @@
 package io.quorate.transport.common.framed;
 
+import io.quorate.transport.common.ReceiveLimit;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.util.Objects.requireNonNull;
 
@@ -44,6 +45,7 @@ final class InboundConnection implements AutoCloseable {
     private final TransportHandler handler;
     private final SocketDeadlines deadlines;
     private final PipeFactory pipeFactory;
+private final ReceiveLimit receiveLimit;
     private volatile long peerId;
 
     InboundConnection(
@@ -53,7 +55,8 @@ final class InboundConnection implements AutoCloseable {
             TransportSettings settings,
             TransportHandler handler,
             SocketDeadlines deadlines,
-            PipeFactory pipeFactory) {
+            PipeFactory pipeFactory, ReceiveLimit receiveLimit) {
+this.receiveLimit = receiveLimit;
         this.pipeFactory = pipeFactory;
         this.rawSocket = rawSocket;
         this.secure = secure;
@@ -260,16 +263,13 @@ final class InboundConnection implements AutoCloseable {
 
     private void serve(FramedConnection connection, Handshake handshake) throws IOException {
         connection.setReadTimeout((int) settings.idleTimeout().toMillis());
-        switch (handshake.type()) {
-            case MESSAGES -> serveMessages(connection);
-            case SNAPSHOT -> serveSnapshot(connection);
-        }
+        try (var reservation = receiveLimit.newReservation()) { switch (handshake.type()) { case MESSAGES -> serveMessages(connection, reservation); case SNAPSHOT -> serveSnapshot(connection, reservation); } }
     }
 
-    private void serveMessages(FramedConnection connection) throws IOException {
+    private void serveMessages(FramedConnection connection, ReceiveLimit.Reservation reservation) throws IOException {
         List<byte[]> batch = new ArrayList<>();
         while (true) {
-            FrameCodec.Frame frame = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
+            FrameCodec.Frame frame = connection.codec().read(reservation);
             switch (frame.kind()) {
                 case MESSAGE -> {
                     env.metrics().received(peerId, frame.payload().length);
@@ -282,13 +282,13 @@ final class InboundConnection implements AutoCloseable {
             }
             if (!batch.isEmpty() && !connection.codec().hasBufferedFrame()) {
                 handler.onMessages(peerId, batch);
-                batch.clear();
-            }
+                batch.clear(); }
+if (batch.isEmpty()) reservation.clear();
         }
     }
 
-    private void serveSnapshot(FramedConnection connection) throws IOException {
-        FrameCodec.Frame firstFrame = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
+    private void serveSnapshot(FramedConnection connection, ReceiveLimit.Reservation reservation) throws IOException {
+        FrameCodec.Frame firstFrame = connection.codec().read(reservation);
         if (firstFrame.kind() != FrameCodec.Kind.SNAPSHOT_HEADER) {
             throw new IOException("no snapshot header");
         }

@@ -10,6 +10,9 @@ import java.io.InputStream;
 final class SnapshotInputStream extends InputStream {
     private static final byte[] EMPTY = {};
 
+    /** Well above the size of the chunks that {@link OutboundSnapshot} sends. */
+    private static final int MAX_CHUNK_BYTES = 1 << 20;
+
     private final FramedConnection connection;
     private final OutboundSnapshot.ByteCounter receivedBytesCounter;
     private byte[] chunk = EMPTY;
@@ -44,7 +47,7 @@ final class SnapshotInputStream extends InputStream {
 
     private boolean fill() throws IOException {
         while (position == chunk.length && !finished) {
-            FrameCodec.Frame frame = connection.codec().read(FrameCodec.MAX_FRAME_BYTES);
+            FrameCodec.Frame frame = connection.codec().read(MAX_CHUNK_BYTES);
             switch (frame.kind()) {
                 case SNAPSHOT_CHUNK -> {
                     chunk = frame.payload();
