@@ -69,8 +69,10 @@ public final class ParsedSize {
                 in.skipField(tag);
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE && depth < MAX_DEPTH) {
                 bytes += FIELD_BYTES;
-if (field.getMessageType().equals(RequestOp.getDescriptor())) bytes += OPERATION_BYTES;
-int outerLimit = in.pushLimit(in.readRawVarint32());
+                if (field.getMessageType().equals(RequestOp.getDescriptor())) {
+                    bytes += OPERATION_BYTES;
+                }
+                int outerLimit = in.pushLimit(in.readRawVarint32());
                 addFields(field.getMessageType(), depth + 1);
                 in.popLimit(outerLimit);
             } else {

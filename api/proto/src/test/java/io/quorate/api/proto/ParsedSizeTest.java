@@ -50,6 +50,8 @@ final class ParsedSizeTest {
     @Test
     void operationsOfBothBranchesIncludeTheirResults() {
         RequestOp op = RequestOp.getDefaultInstance();
-        assertEquals(2 * (96 + 512), overhead(TxnRequest.newBuilder().addSuccess(op).addFailure(op).build()));
+        assertEquals(
+                2 * (96 + 512),
+                overhead(TxnRequest.newBuilder().addSuccess(op).addFailure(op).build()));
     }
 }

@@ -352,8 +352,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
             synchronized (PeerManager.this) {
                 if (!registeredPeers.containsKey(from.memberId())) {
-makeRoomForUnknownPeer();
-putPeer(from);
+                    makeRoomForUnknownPeer();
+                    putPeer(from);
                 }
                 announcedPeers.put(from.memberId(), from);
             }

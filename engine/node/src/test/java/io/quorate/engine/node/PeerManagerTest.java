@@ -1,6 +1,5 @@
 package io.quorate.engine.node;
 
-import java.util.stream.LongStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -34,6 +33,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
 @Timeout(60)
 final class PeerManagerTest {
@@ -121,8 +121,16 @@ final class PeerManagerTest {
         List<PeerHandler> handlers = new ArrayList<>();
         RecordingTransport transport = new RecordingTransport();
         List<String> urls = List.of("http://member:2");
-        try (StateMachine state = StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
-                PeerManager peerManager = new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, event -> {}, () -> {},
+        try (StateMachine state =
+                        StateMachine.open(
+                                new MemoryStorageProvider().openState(TestStorage.env(null)));
+                PeerManager peerManager =
+                        new PeerManager(
+                                new LogIdentity(7, 1),
+                                List.of("http://member:1"),
+                                state,
+                                event -> {},
+                                () -> {},
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
@@ -137,7 +145,9 @@ final class PeerManagerTest {
             }
 
             assertEquals(
-                    LongStream.concat(LongStream.of(2), LongStream.rangeClosed(25, 40)).boxed().toList(),
+                    LongStream.concat(LongStream.of(2), LongStream.rangeClosed(25, 40))
+                            .boxed()
+                            .toList(),
                     transport.dialedPeers.stream().map(Peer::memberId).toList());
         }
     }
@@ -172,8 +182,8 @@ final class PeerManagerTest {
 
         @Override
         public void removePeer(long memberId) {
-dialedPeers.removeIf(peer -> peer.memberId() == memberId);
-}
+            dialedPeers.removeIf(peer -> peer.memberId() == memberId);
+        }
 
         @Override
         public void send(long to, byte[] message) {}

@@ -1,7 +1,5 @@
 package io.quorate.engine.node;
 
-import java.util.Optional;
-import io.quorate.engine.state.model.Permission;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
@@ -17,12 +15,14 @@ import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.Permission;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Tests the alarm that keeps the replicated state within its share of the memory. */
@@ -125,12 +125,16 @@ class StateMemoryAlarmTest {
     @Test
     void alarmOfAnotherMemberLimitsGrowthOfRoles() {
         var config = TestMember.CONFIG.with(MemoryBudget.ofHeap(1 << 30));
-        try (TestMember large = new TestMember(config, new SimulatedLog(), new SimulatedStore()).awaitReady()) {
+        try (TestMember large =
+                new TestMember(config, new SimulatedLog(), new SimulatedStore()).awaitReady()) {
             await(large.node.propose(raiseNoSpace(7)));
             for (int i = 0; large.node.state().auth().memoryBytes() <= 4 << 20; i++) {
                 var permission = new Permission(Permission.READ, new byte[200_000], new byte[0]);
                 await(large.node.propose(new AuthCommand.RoleAdd("role" + i)));
-                await(large.node.propose(new AuthCommand.RoleGrantPermission("role" + i, Optional.of(permission))));
+                await(
+                        large.node.propose(
+                                new AuthCommand.RoleGrantPermission(
+                                        "role" + i, Optional.of(permission))));
             }
             Command add = new AuthCommand.RoleAdd("extra");
             assertEquals(EtcdError.NO_SPACE, errorOf(large.node.propose(add)));

@@ -67,7 +67,8 @@ public final class ReceiveLimit {
             totalBytes += (int) bytes;
             if (totalBytes <= EXEMPT_BYTES) return;
             try {
-                if (!availableBytes.tryAcquire(totalBytes - acquiredBytes, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                if (!availableBytes.tryAcquire(
+                        totalBytes - acquiredBytes, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                     throw new IOException("timed out waiting for memory to receive a message");
                 }
                 acquiredBytes = totalBytes;

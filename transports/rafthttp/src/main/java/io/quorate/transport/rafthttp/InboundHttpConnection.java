@@ -218,18 +218,20 @@ final class InboundHttpConnection implements Runnable {
 
     private boolean serveMessage(long from, HttpBodyInputStream body) throws IOException {
         try (var reservation = context.receiveLimit().newReservation()) {
-context.deliver(from, RaftMessageFraming.readToEnd(body, reservation));
-}
+            context.deliver(from, RaftMessageFraming.readToEnd(body, reservation));
+        }
         return respondNoContent();
     }
 
     private boolean serveSnapshot(long from, HttpBodyInputStream body) throws IOException {
         try (var reservation = context.receiveLimit().newReservation()) {
-return serveSnapshot(from, RaftMessageFraming.read(new DataInputStream(body), reservation), body);
-}
-}
+            return serveSnapshot(
+                    from, RaftMessageFraming.read(new DataInputStream(body), reservation), body);
+        }
+    }
 
-private boolean serveSnapshot(long from, byte[] header, HttpBodyInputStream body) throws IOException {
+    private boolean serveSnapshot(long from, byte[] header, HttpBodyInputStream body)
+            throws IOException {
         try {
             context.handler().onSnapshot(from, header, body);
             if (body.read() >= 0) throw new IOException("the snapshot was not read to its end");

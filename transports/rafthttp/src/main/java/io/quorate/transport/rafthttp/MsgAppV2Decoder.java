@@ -1,7 +1,8 @@
 package io.quorate.transport.rafthttp;
 
-import io.quorate.transport.common.ReceiveLimit;
 import com.google.protobuf.CodedOutputStream;
+
+import io.quorate.transport.common.ReceiveLimit;
 
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -34,7 +35,7 @@ final class MsgAppV2Decoder implements StreamType.Decoder {
     private final DataInputStream in;
     private final long from;
     private final long to;
-private final ReceiveLimit.Reservation reservation;
+    private final ReceiveLimit.Reservation reservation;
 
     // The term and last index of the previous append.
     private long term;
@@ -44,13 +45,13 @@ private final ReceiveLimit.Reservation reservation;
         this.in = in;
         this.from = from;
         this.to = to;
-this.reservation = reservation;
+        this.reservation = reservation;
     }
 
     @Override
     public byte[] next() throws IOException {
         reservation.clear();
-int frameType = in.readUnsignedByte();
+        int frameType = in.readUnsignedByte();
         while (frameType == KEEP_ALIVE) frameType = in.readUnsignedByte();
         return switch (frameType) {
             case FULL_MESSAGE -> readFullMessage();
@@ -80,10 +81,8 @@ int frameType = in.readUnsignedByte();
         out.writeUInt64(RaftMessageFraming.INDEX_FIELD, index);
         for (long remainingEntries = in.readLong(); remainingEntries != 0; remainingEntries--) {
             reservation.add(ENTRY_HEADER_BYTES);
-out.writeByteArray(
-                    RaftMessageFraming.ENTRIES_FIELD,
-                    RaftMessageFraming.read(
-                            in, reservation));
+            out.writeByteArray(
+                    RaftMessageFraming.ENTRIES_FIELD, RaftMessageFraming.read(in, reservation));
             index++;
         }
         out.writeUInt64(RaftMessageFraming.COMMIT_FIELD, in.readLong());

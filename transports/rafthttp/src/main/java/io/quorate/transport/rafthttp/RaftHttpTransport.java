@@ -1,6 +1,5 @@
 package io.quorate.transport.rafthttp;
 
-import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
@@ -10,6 +9,7 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.GuardedHandler;
 import io.quorate.transport.common.InboundSockets;
 import io.quorate.transport.common.PeerListeners;
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
@@ -49,7 +49,11 @@ final class RaftHttpTransport implements Transport {
         this.listeners = new PeerListeners(env, settings);
         this.context =
                 new TransportContext(
-                        env, settings, new GuardedHandler(handler), new SocketDeadlines(), new ReceiveLimit(env.maxReceiveBytes(), settings.idleTimeout()));
+                        env,
+                        settings,
+                        new GuardedHandler(handler),
+                        new SocketDeadlines(),
+                        new ReceiveLimit(env.maxReceiveBytes(), settings.idleTimeout()));
         listeners.accept(this::serve);
     }
 

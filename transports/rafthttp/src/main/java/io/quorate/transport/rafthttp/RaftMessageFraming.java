@@ -1,16 +1,16 @@
 package io.quorate.transport.rafthttp;
 
-import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
-import io.quorate.transport.common.ReceiveLimit;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 
+import io.quorate.transport.common.ReceiveLimit;
+
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
-
+import java.io.InputStream;
 
 /**
  * The length-prefixed framing of {@code raftpb.Message}, and the few fields that this transport
@@ -88,7 +88,8 @@ final class RaftMessageFraming {
      * Reads a length-prefixed message. Memory is allocated as data arrives, not for the declared
      * length.
      */
-    static byte[] read(DataInputStream in, ReceiveLimit.Reservation reservation) throws IOException {
+    static byte[] read(DataInputStream in, ReceiveLimit.Reservation reservation)
+            throws IOException {
         long length = in.readLong();
         reservation.add(length);
         byte[] message = in.readNBytes((int) length);
@@ -97,7 +98,8 @@ final class RaftMessageFraming {
     }
 
     /** Reads a message that extends to the end of a body. */
-    static byte[] readToEnd(InputStream body, ReceiveLimit.Reservation reservation) throws IOException {
+    static byte[] readToEnd(InputStream body, ReceiveLimit.Reservation reservation)
+            throws IOException {
         var message = new ByteArrayOutputStream();
         while (true) {
             byte[] chunk = body.readNBytes(CHUNK_BYTES);

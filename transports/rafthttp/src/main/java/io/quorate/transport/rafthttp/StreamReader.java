@@ -91,7 +91,8 @@ final class StreamReader implements Runnable {
         consecutiveFailures = 0;
         lastError = "";
         try (var reservation = context.receiveLimit().newReservation()) {
-StreamType.Decoder decoder = streamType.decoder(body, peer.memberId(), context.localMemberId(), reservation);
+            StreamType.Decoder decoder =
+                    streamType.decoder(body, peer.memberId(), context.localMemberId(), reservation);
             while (true) context.deliver(peer.memberId(), decoder.next());
         } finally {
             if (!dialer.isClosed()) context.metrics().receiveFailed(peer.memberId());

@@ -1,6 +1,7 @@
 package io.quorate.transport.rafthttp;
 
 import io.quorate.transport.common.ReceiveLimit;
+
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -32,7 +33,7 @@ enum StreamType {
     }
 
     /** Returns a decoder that keeps each message in the reservation until the next is requested. */
-Decoder decoder(InputStream body, long from, long to, ReceiveLimit.Reservation reservation) {
+    Decoder decoder(InputStream body, long from, long to, ReceiveLimit.Reservation reservation) {
         var in = new DataInputStream(body);
         return switch (this) {
             case MESSAGES -> () -> nextMessage(in, reservation);
@@ -40,10 +41,11 @@ Decoder decoder(InputStream body, long from, long to, ReceiveLimit.Reservation r
         };
     }
 
-    private static byte[] nextMessage(DataInputStream in, ReceiveLimit.Reservation reservation) throws IOException {
+    private static byte[] nextMessage(DataInputStream in, ReceiveLimit.Reservation reservation)
+            throws IOException {
         while (true) {
             reservation.clear();
-byte[] message = RaftMessageFraming.read(in, reservation);
+            byte[] message = RaftMessageFraming.read(in, reservation);
             if (!RaftMessageFraming.hasType(RaftMessageFraming.MSG_HEARTBEAT, message)
                     || !RaftMessageFraming.summarize(message).isKeepAlive()) {
                 return message;

@@ -1,10 +1,10 @@
 package io.quorate.transport.rafthttp;
 
-import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.transport.common.GuardedHandler;
 import io.quorate.transport.common.MessageQueue;
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
@@ -13,7 +13,8 @@ record TransportContext(
         TransportEnv env,
         TransportSettings settings,
         GuardedHandler handler,
-        SocketDeadlines deadlines, ReceiveLimit receiveLimit) {
+        SocketDeadlines deadlines,
+        ReceiveLimit receiveLimit) {
     long localMemberId() {
         return env.self().memberId();
     }

@@ -1,17 +1,17 @@
 package io.quorate.transport.rafthttp;
 
-import java.time.Duration;
-import io.quorate.transport.common.ReceiveLimit;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.quorate.fuzz.FuzzTarget;
+import io.quorate.transport.common.ReceiveLimit;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -58,7 +58,12 @@ class ProtocolFuzzTest {
     void stream(byte[] input) throws IOException {
         InputStream in = new ByteArrayInputStream(input);
         StreamType.Decoder decoder =
-                (in.read() == 0 ? StreamType.MESSAGES : StreamType.APPENDS).decoder(in, 1, 2, new ReceiveLimit(512 << 20, Duration.ZERO).newReservation());
+                (in.read() == 0 ? StreamType.MESSAGES : StreamType.APPENDS)
+                        .decoder(
+                                in,
+                                1,
+                                2,
+                                new ReceiveLimit(512 << 20, Duration.ZERO).newReservation());
         while (in.available() > 0) RaftMessageFraming.summarize(decoder.next());
     }
 

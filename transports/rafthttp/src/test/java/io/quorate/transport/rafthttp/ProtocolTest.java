@@ -1,12 +1,10 @@
 package io.quorate.transport.rafthttp;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import java.time.Duration;
-import io.quorate.transport.common.ReceiveLimit;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -19,6 +17,7 @@ import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportTls;
+import io.quorate.transport.common.ReceiveLimit;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +32,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -126,12 +126,14 @@ final class ProtocolTest {
     @Tag("PE-05")
     void appendsUseMsgAppStreamOnceOpen() throws Exception {
         StreamType.Decoder messageDecoder =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
+                StreamType.MESSAGES.decoder(
+                        requestStream("message").body(), 0xa1, 0xb2, reservation());
         transport.send(0xb2, parseHex(APPEND_HEX));
         assertArrayEquals(parseHex(APPEND_HEX), messageDecoder.next());
 
         StreamType.Decoder appendDecoder =
-                StreamType.APPENDS.decoder(requestStream("msgapp").body(), 0xa1, 0xb2, reservation());
+                StreamType.APPENDS.decoder(
+                        requestStream("msgapp").body(), 0xa1, 0xb2, reservation());
         transport.send(0xb2, parseHex(APPEND_HEX));
         transport.send(0xb2, parseHex(VOTE_HEX));
         assertArrayEquals(parseHex(VOTE_HEX), messageDecoder.next());
@@ -142,7 +144,8 @@ final class ProtocolTest {
     void blockedAppendStreamDoesNotDelayVotes() throws Exception {
         requestStream("msgapp");
         StreamType.Decoder messageDecoder =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
+                StreamType.MESSAGES.decoder(
+                        requestStream("message").body(), 0xa1, 0xb2, reservation());
         byte[] largeAppend = Arrays.copyOf(parseHex(APPEND_HEX), 1 << 20);
         for (int i = 0; i < 1000; i++) transport.send(0xb2, largeAppend);
         transport.send(0xb2, parseHex(VOTE_HEX));
@@ -152,9 +155,11 @@ final class ProtocolTest {
     @Test
     void newStreamReplacesOldOne() throws Exception {
         StreamType.Decoder oldStream =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
+                StreamType.MESSAGES.decoder(
+                        requestStream("message").body(), 0xa1, 0xb2, reservation());
         StreamType.Decoder newStream =
-                StreamType.MESSAGES.decoder(requestStream("message").body(), 0xa1, 0xb2, reservation());
+                StreamType.MESSAGES.decoder(
+                        requestStream("message").body(), 0xa1, 0xb2, reservation());
         assertThrows(EOFException.class, oldStream::next);
         transport.send(0xb2, parseHex(VOTE_HEX));
         assertArrayEquals(parseHex(VOTE_HEX), newStream.next());
@@ -171,14 +176,18 @@ final class ProtocolTest {
     }
 
     @Test
-void messageAboveReceiveLimitIsRejectedBeforeItIsRead() throws Exception {
-Exchange response = sendRequest("POST /raft/snapshot", senderHeaders("b2") + "Content-Length: 8\r\n", "\0\0\0\0\0\20\0\1");
-assertEquals(400, response.head().status());
-assertTrue(response.body().readText().contains("1048577 bytes"));
-}
+    void messageAboveReceiveLimitIsRejectedBeforeItIsRead() throws Exception {
+        Exchange response =
+                sendRequest(
+                        "POST /raft/snapshot",
+                        senderHeaders("b2") + "Content-Length: 8\r\n",
+                        "\0\0\0\0\0\20\0\1");
+        assertEquals(400, response.head().status());
+        assertTrue(response.body().readText().contains("1048577 bytes"));
+    }
 
-@Test
-void requestsWithBrowserHeadersAreRejected() throws Exception {
+    @Test
+    void requestsWithBrowserHeadersAreRejected() throws Exception {
         for (String header : List.of("Origin: null\r\n", "Accept-Language: en\r\n")) {
             assertEquals(400, sendRequest("GET /raft/probing", header, "").head().status());
         }
@@ -311,8 +320,10 @@ void requestsWithBrowserHeadersAreRejected() throws Exception {
     }
 
     private static final class Env implements TransportEnv {
-@Override
-public int maxReceiveBytes() { return 1 << 20; }
+        @Override
+        public int maxReceiveBytes() {
+            return 1 << 20;
+        }
 
         @Override
         public long clusterId() {
@@ -384,6 +395,6 @@ public int maxReceiveBytes() { return 1 << 20; }
     }
 
     private static ReceiveLimit.Reservation reservation() {
- return new ReceiveLimit(512 << 20, Duration.ZERO).newReservation();
- }
+        return new ReceiveLimit(512 << 20, Duration.ZERO).newReservation();
+    }
 }

@@ -1,14 +1,14 @@
 package io.quorate.engine.node.maintenance;
 
-import io.quorate.engine.state.model.Alarm;
-import java.util.List;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.QuotaCost;
+import io.quorate.engine.state.model.Alarm;
 
+import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 

@@ -57,7 +57,7 @@ public final class AppendStatistics {
 
     private LatencyTracker trackerFor(long followerId) {
         if (followers.size() > MAX_FOLLOWERS) followers.clear();
-return followers.computeIfAbsent(followerId, key -> new LatencyTracker());
+        return followers.computeIfAbsent(followerId, key -> new LatencyTracker());
     }
 
     /** Returns the rate of append messages sent as leader. */

@@ -162,7 +162,9 @@ public final class Proposer {
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
         }
-        if (!diskMonitor.admits(command) || !StateMemoryLimit.admitsUnderAlarms(command, state.alarms(), state.auth().memoryBytes())) {
+        if (!diskMonitor.admits(command)
+                || !StateMemoryLimit.admitsUnderAlarms(
+                        command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
         if (!quota.admits(command)) return rejectAfter(raiseQuotaAlarm());

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.engine.node.TestStorage;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.mvcc.RevisionPins.Pin;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore.Durability;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,8 @@ class PinTimeoutTest {
     /** The clock overflows during each test. */
     private static final long START_NANOS = Long.MAX_VALUE - 1;
 
-    private final StateMachine state = StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+    private final StateMachine state =
+            StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
     private final PinTimeout timeout = new PinTimeout(state);
 
     @AfterEach

@@ -15,12 +15,15 @@ class ProposalValidatorTest {
     @Test
     void limitsTotalLengthOfPeerUrls() {
         ProposalValidator.validate(updateWithUrls(256));
-        EtcdException rejection = assertThrows(EtcdException.class, () -> ProposalValidator.validate(updateWithUrls(257)));
+        EtcdException rejection =
+                assertThrows(
+                        EtcdException.class, () -> ProposalValidator.validate(updateWithUrls(257)));
         assertEquals(EtcdError.BAD_MEMBER_URLS, rejection.error());
     }
 
     /** Each URL has 16 characters. */
     private static Command updateWithUrls(int count) {
-        return new Command.MemberUpdate(1, IntStream.range(0, count).mapToObj(i -> "http://host:" + (2000 + i)).toList());
+        return new Command.MemberUpdate(
+                1, IntStream.range(0, count).mapToObj(i -> "http://host:" + (2000 + i)).toList());
     }
 }

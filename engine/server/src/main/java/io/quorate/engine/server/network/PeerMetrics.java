@@ -1,12 +1,12 @@
 package io.quorate.engine.server.network;
 
-import java.util.Set;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.spi.transport.TransportMetrics;
 
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Exports the transport's counters under etcd's metric names. */
@@ -41,7 +41,8 @@ final class PeerMetrics implements TransportMetrics {
         return metrics.counter(
                 "etcd_network_peer_sent_bytes_total",
                 "The total number of bytes sent to peers.",
-                "To", hex(to));
+                "To",
+                hex(to));
     }
 
     @Override
@@ -53,7 +54,8 @@ final class PeerMetrics implements TransportMetrics {
         return metrics.counter(
                 "etcd_network_peer_received_bytes_total",
                 "The total number of bytes received from peers.",
-                "From", hex(from));
+                "From",
+                hex(from));
     }
 
     @Override

@@ -46,7 +46,7 @@ public final class PeerNetwork implements TransportFactory {
     private final boolean reusePort;
     private final long sendQueueBytes;
     private final int maxInboundConnections;
-private final int maxReceiveBytes;
+    private final int maxReceiveBytes;
     private final ServerTls serverTls;
     private final MetricRegistry metrics;
     private final HttpFallback httpFallback;
@@ -88,7 +88,11 @@ private final int maxReceiveBytes;
         this.maxInboundConnections = Math.clamp(memory.heapBytes() / (3 << 20), 80, 1024);
         // An entry is copied about six times between the socket and the state store. The limit does
         // not depend on --max-request-bytes alone, because a peer's may be larger.
-        this.maxReceiveBytes = Math.clamp(Math.max(memory.heapBytes() / 6, 2L * config.limits().maxRequestBytes()), 16 << 20, 512 << 20);
+        this.maxReceiveBytes =
+                Math.clamp(
+                        Math.max(memory.heapBytes() / 6, 2L * config.limits().maxRequestBytes()),
+                        16 << 20,
+                        512 << 20);
         this.serverTls = serverTls;
         this.metrics = metrics;
         this.httpFallback = httpFallback;

@@ -102,7 +102,9 @@ public final class RequestValidator {
     public static void check(Command.Txn txn, int maxOps) {
         checkOps(txn, maxOps);
         // Whatever maxOps allows without nesting is accepted.
-        if (totalOps(txn) > Math.max(MAX_TOTAL_OPS, 3L * maxOps)) throw EtcdError.TOO_MANY_OPS.exception();
+        if (totalOps(txn) > Math.max(MAX_TOTAL_OPS, 3L * maxOps)) {
+            throw EtcdError.TOO_MANY_OPS.exception();
+        }
         collectWrites(txn.success());
         collectWrites(txn.failure());
     }

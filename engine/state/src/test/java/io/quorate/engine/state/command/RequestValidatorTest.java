@@ -328,7 +328,8 @@ class RequestValidatorTest {
         Command.Txn tooLarge = repeat(32, op(repeat(32, op(repeat(63, op(get("a").build()))))));
         assertRejected(EtcdError.TOO_MANY_OPS, tooLarge);
         RequestValidator.check(tooLarge, 30_000);
-        RequestValidator.check(repeat(32, op(repeat(32, op(repeat(62, op(get("a").build())))))), 128);
+        RequestValidator.check(
+                repeat(32, op(repeat(32, op(repeat(62, op(get("a").build())))))), 128);
     }
 
     private static Command.Txn repeat(int count, Command.Op op) {

@@ -1,7 +1,7 @@
 package io.quorate.transport.common.framed;
 
-import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.PeerRejectedException;
+import io.quorate.transport.common.ReceiveLimit;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;

@@ -1,6 +1,5 @@
 package io.quorate.transport.common.framed;
 
-import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
@@ -11,6 +10,7 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.GuardedHandler;
 import io.quorate.transport.common.InboundSockets;
 import io.quorate.transport.common.PeerListeners;
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
@@ -39,7 +39,7 @@ public final class FramedTransport implements Transport {
     private final PeerDialer dialer;
     private final PeerListeners listeners;
     private final InboundSockets inboundSockets;
-private final ReceiveLimit receiveLimit;
+    private final ReceiveLimit receiveLimit;
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<OutboundSnapshot> snapshots = ConcurrentHashMap.newKeySet();
     private final Set<InboundConnection> inboundConnections = ConcurrentHashMap.newKeySet();
@@ -60,7 +60,7 @@ private final ReceiveLimit receiveLimit;
         this.listeners = listeners;
         this.inboundSockets = new InboundSockets(settings.maxIncoming());
         this.receiveLimit = new ReceiveLimit(env.maxReceiveBytes(), settings.idleTimeout());
-this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
+        this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
     }
 
     /**
@@ -101,7 +101,14 @@ this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
     private void serve(Socket socket, boolean secure) {
         InboundConnection connection =
                 new InboundConnection(
-                        socket, secure, env, settings, handler, deadlines, pipeFactory, receiveLimit);
+                        socket,
+                        secure,
+                        env,
+                        settings,
+                        handler,
+                        deadlines,
+                        pipeFactory,
+                        receiveLimit);
         inboundSockets.serve(
                 socket,
                 onRole -> {

@@ -1,6 +1,5 @@
 package io.quorate.transport.common.framed;
 
-import io.quorate.transport.common.ReceiveLimit;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.util.Objects.requireNonNull;
 
@@ -11,6 +10,7 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.InboundSockets.Role;
 import io.quorate.transport.common.PeerRejectedException;
 import io.quorate.transport.common.PeerTls;
+import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
@@ -45,7 +45,7 @@ final class InboundConnection implements AutoCloseable {
     private final TransportHandler handler;
     private final SocketDeadlines deadlines;
     private final PipeFactory pipeFactory;
-private final ReceiveLimit receiveLimit;
+    private final ReceiveLimit receiveLimit;
     private volatile long peerId;
 
     InboundConnection(
@@ -55,8 +55,9 @@ private final ReceiveLimit receiveLimit;
             TransportSettings settings,
             TransportHandler handler,
             SocketDeadlines deadlines,
-            PipeFactory pipeFactory, ReceiveLimit receiveLimit) {
-this.receiveLimit = receiveLimit;
+            PipeFactory pipeFactory,
+            ReceiveLimit receiveLimit) {
+        this.receiveLimit = receiveLimit;
         this.pipeFactory = pipeFactory;
         this.rawSocket = rawSocket;
         this.secure = secure;
@@ -263,10 +264,16 @@ this.receiveLimit = receiveLimit;
 
     private void serve(FramedConnection connection, Handshake handshake) throws IOException {
         connection.setReadTimeout((int) settings.idleTimeout().toMillis());
-        try (var reservation = receiveLimit.newReservation()) { switch (handshake.type()) { case MESSAGES -> serveMessages(connection, reservation); case SNAPSHOT -> serveSnapshot(connection, reservation); } }
+        try (var reservation = receiveLimit.newReservation()) {
+            switch (handshake.type()) {
+                case MESSAGES -> serveMessages(connection, reservation);
+                case SNAPSHOT -> serveSnapshot(connection, reservation);
+            }
+        }
     }
 
-    private void serveMessages(FramedConnection connection, ReceiveLimit.Reservation reservation) throws IOException {
+    private void serveMessages(FramedConnection connection, ReceiveLimit.Reservation reservation)
+            throws IOException {
         List<byte[]> batch = new ArrayList<>();
         while (true) {
             FrameCodec.Frame frame = connection.codec().read(reservation);
@@ -282,12 +289,14 @@ this.receiveLimit = receiveLimit;
             }
             if (!batch.isEmpty() && !connection.codec().hasBufferedFrame()) {
                 handler.onMessages(peerId, batch);
-                batch.clear(); }
-if (batch.isEmpty()) reservation.clear();
+                batch.clear();
+            }
+            if (batch.isEmpty()) reservation.clear();
         }
     }
 
-    private void serveSnapshot(FramedConnection connection, ReceiveLimit.Reservation reservation) throws IOException {
+    private void serveSnapshot(FramedConnection connection, ReceiveLimit.Reservation reservation)
+            throws IOException {
         FrameCodec.Frame firstFrame = connection.codec().read(reservation);
         if (firstFrame.kind() != FrameCodec.Kind.SNAPSHOT_HEADER) {
             throw new IOException("no snapshot header");
