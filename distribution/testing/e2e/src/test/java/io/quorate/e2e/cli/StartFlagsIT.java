@@ -46,7 +46,8 @@ final class StartFlagsIT {
     void bootstrapDefragRunsOnlyAboveThreshold() {
         for (var server : serverBinaries().entrySet()) {
             Member member = members.start(server.getKey(), server.getValue());
-            putKeys(member, 40, 512 << 10);
+            // The file backend reclaims 8 MiB of garbage or more by itself.
+            putKeys(member, 12, 512 << 10);
             // A clean stop flushes the state store, so that later deletions leave garbage on disk.
             member.stop();
             member.start();
@@ -57,7 +58,7 @@ final class StartFlagsIT {
             assertTrue(member.log().contains(SKIPPED_MESSAGE), member::diagnostics);
             assertTrue(!member.log().contains(DEFRAGMENTED_MESSAGE), member::diagnostics);
             long sizeBefore = stateSize(member);
-            member.addFlags("--bootstrap-defrag-threshold-megabytes=5").start();
+            member.addFlags("--bootstrap-defrag-threshold-megabytes=2").start();
             assertTrue(member.log().contains(DEFRAGMENTED_MESSAGE), member::diagnostics);
             // The old files are deleted in the background, so stop before measuring.
             member.stop();

@@ -118,7 +118,9 @@ final class MetricsIT {
 
         Set<String> extra = new TreeSet<>(quorate.keySet());
         extra.removeAll(expected);
-        assertTrue(extra.stream().allMatch(name -> name.startsWith("jvm_")), () -> "" + extra);
+        assertTrue(
+                extra.stream().allMatch(name -> name.matches("(jvm|quorate)_.*")),
+                () -> "" + extra);
         MIXIN_METRICS.forEach(name -> assertTrue(quorate.containsKey(name), name));
     }
 

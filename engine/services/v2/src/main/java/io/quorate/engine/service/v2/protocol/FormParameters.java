@@ -105,13 +105,14 @@ public final class FormParameters {
     }
 
     private void addPairs(String pairs) {
+        // As in Go's url.ParseQuery, this error takes precedence over an earlier invalid escape.
+        if (pairs.indexOf(';') >= 0) {
+            throw KeyException.ofRequestError(
+                    RequestError.INVALID_FORM, "invalid semicolon separator in query");
+        }
         for (int start = 0; start < pairs.length(); ) {
             int separator = pairs.indexOf('&', start);
             int end = separator < 0 ? pairs.length() : separator;
-            if (pairs.indexOf(';', start, end) >= 0) {
-                throw KeyException.ofRequestError(
-                        RequestError.INVALID_FORM, "invalid semicolon separator in query");
-            }
             int equalsIndex = pairs.indexOf('=', start, end);
             String name =
                     PercentEncoding.decodeForm(
