@@ -244,7 +244,7 @@ public final class StateMachine implements AutoCloseable {
      * never affects the outcome of the command.
      *
      * @param inlineBytes the memory for the key-values in the result; the others are deferred (see
-     *     {@link #openReader}). 0 if nobody needs them or the counts of ranges
+     *     {@link #openReader}). 0 if no caller needs them or the counts of ranges
      */
     public Result apply(Command command, Caller caller, LogPosition position, long inlineBytes) {
         try {

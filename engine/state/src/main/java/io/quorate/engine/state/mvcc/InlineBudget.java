@@ -14,7 +14,7 @@ public final class InlineBudget {
     /**
      * Creates a budget.
      *
-     * @param bytes 0 if nobody needs the result, in which case ranges are not even counted
+     * @param bytes 0 if no caller needs the result, in which case ranges are not counted
      */
     public InlineBudget(long bytes) {
         skipsReads = bytes == 0;

@@ -404,7 +404,7 @@ public final class Http2Writer {
      * StallDetector#CHECK_INTERVAL}.
      *
      * <p>A sender that is blocked may hold a pinned revision and memory of any pool. Otherwise the
-     * stream holds only its queue, and may keep it for as long as nobody needs that memory.
+     * stream holds only its queue, and may keep it while that memory is not contended.
      *
      * @param holdsReservation whether the stream holds a part of the requests pool
      */

@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 /**
  * Time-shares memory between readers whose buffers can be discarded and filled again. While others
  * wait, a reader loses its buffers at the end of its time slice, and queues for them again when its
- * client wants more data. Slow clients therefore delay the others only briefly, and nobody has to
- * be rejected. Thread-safe.
+ * client wants more data. Each slow client therefore delays the others by about a time slice, and
+ * no request is rejected. Thread-safe.
  *
  * <p>A time slice grows with the time that the reader has spent working, which limits the share of
  * work that is repeated.

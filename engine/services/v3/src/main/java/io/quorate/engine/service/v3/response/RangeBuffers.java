@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
 
 /**
- * Provides the memory for reading deferred ranges. Sorting has a pool of its own, so that a long
+ * Provides the memory for reading deferred ranges. Sorting uses a separate pool, so that a long
  * sort does not delay other reads. Thread-safe.
  */
 final class RangeBuffers {
