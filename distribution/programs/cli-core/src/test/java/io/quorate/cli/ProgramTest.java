@@ -166,6 +166,7 @@ final class ProgramTest {
 
     @Test
     @Tag("CT-18")
+    @Tag("SD-55")
     void enDashDoesNotStartFlag() {
         assertEquals(1, run(Latin1Strings.encodeUtf8("–endpoints"), "put", "k"));
         assertTrue(

@@ -1,5 +1,11 @@
 package io.quorate.etcd;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import java.net.NetworkInterface;
+import java.net.URI;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -41,6 +47,8 @@ class LauncherTest {
     @Test
     @Tag("PK-04")
     @Tag("FL-31")
+    @Tag("SD-63")
+    @Tag("DG-05")
     void versionPrintsFourParsableLines() {
         assertEquals(0, run("--version"));
         List<String> lines = text(out).lines().toList();
@@ -92,8 +100,6 @@ class LauncherTest {
                         + " times as --heartbeat-interval[300ms]",
                 "--election-timeout 60000 | --election-timeout[60000ms] is too long, and should be"
                         + " set less than 50000ms",
-                "--discovery-fallback proxy | v2 proxy is deprecated, and --discovery-fallback"
-                        + " can't be configured as \\\"proxy\\\"",
                 "--logger capnslog | --logger=capnslog is removed in v3.5",
                 "--logger zzz | unknown logger option \\\"zzz\\\"",
                 "--log-format zzz | unknown log format: zzz, supported values json, console",
@@ -142,6 +148,7 @@ class LauncherTest {
             })
     @Tag("D3-02")
     @Tag("SD-03")
+    @Tag("CF-09")
     void invalidConfigurationLogsReasonAndExitsWithStatus1(String commandLine, String message) {
         assertEquals(1, run(commandLine));
         assertTrue(
@@ -283,8 +290,52 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("FL-40")
+    @Tag("FL-41")
+    @Tag("FL-42")
+    void discoveryTimeoutsArePassedToTokenPlugin() {
+        Map<String, String> settings = buildConfig("--discovery-token t --discovery-endpoints http://a:1 --discovery-request-timeout 1s"
+                + " --discovery-keepalive-time 2s --discovery-keepalive-timeout 3s").orElseThrow().bootstrap().settings();
+        assertEquals("1000000000ns", settings.get("request-timeout"));
+        assertEquals("2000000000ns", settings.get("keepalive-time"));
+        assertEquals("3000000000ns", settings.get("keepalive-timeout"));
+    }
+
+    @Test
+    @Tag("SD-01")
+    @Tag("SD-89")
+    void defaultsDescribeSingleMemberOnLocalhost() throws UsageException {
+        ServerConfig config = launcher(Map.of()).configure(List.of(), CommandLine.parse(List.of())).orElseThrow();
+        assertEquals(Path.of("default.etcd"), config.dataDir());
+        assertEquals(List.of("http://localhost:2379"), MemberUrl.toStrings(config.addresses().listenClient()));
+        assertEquals(List.of("http://localhost:2380"), MemberUrl.toStrings(config.addresses().listenPeer()));
+        assertEquals("default=http://localhost:2380", config.bootstrap().initialCluster());
+    }
+
+    @Test
+    @Tag("SD-02")
+    @Tag("SD-04")
+    void listenUrlsTakeWildcardAndAdvertisedUrlsTakeHostNames() {
+        var addresses = buildConfig("-listen-client-urls http://0.0.0.0:2379,http://0.0.0.0:4001"
+                + " -advertise-client-urls http://etcd.example.com:2379").orElseThrow().addresses();
+        assertEquals(List.of("http://0.0.0.0:2379", "http://0.0.0.0:4001"), MemberUrl.toStrings(addresses.listenClient()));
+        assertEquals(List.of("http://etcd.example.com:2379"), MemberUrl.toStrings(addresses.advertiseClient()));
+    }
+
+    @Test
+    @Tag("CF-11")
+    void wildcardListenerAdvertisesAddressOfDefaultRoute() throws IOException {
+        List<MemberUrl> advertised = buildConfig("--listen-peer-urls http://0.0.0.0:2380").orElseThrow().addresses().advertisePeer();
+        assumeTrue(Files.readAllLines(Path.of("/proc/net/route")).stream().anyMatch(route -> route.matches("\\S+\t00000000\t.*")),
+                "this host has no default route");
+        InetAddress address = InetAddress.ofLiteral(URI.create(advertised.getFirst().toString()).getHost());
+        assertFalse(NetworkInterface.getByInetAddress(address).isLoopback(), address::toString);
+    }
+
+    @Test
     @Tag("FX-03")
     @Tag("DS-07")
+    @Tag("FL-48")
     void discoveryUrlSelectsUrlPlugin() {
         var bootstrap =
                 buildConfig("--discovery https://d/1 --discovery-proxy=p:3128")
@@ -463,13 +514,12 @@ class LauncherTest {
                                 "--peer-trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt",
                                 "--snapshot-count=10000",
                                 "--trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt",
-                                "--watch-progress-notify-interval=5s"));
+                                "--experimental-initial-corrupt-check=true",
+"--watch-progress-notify-interval=5s"));
         assertEquals(
                 Duration.ofSeconds(5),
                 config.orElseThrow().limits().watchProgressInterval(),
                 log::toString);
-        assertEquals(2, run("--experimental-initial-corrupt-check=true"));
-        assertTrue(text(err).contains("use --feature-gates=InitialCorruptCheck=true"), text(err));
     }
 
     private int run(String commandLine) {

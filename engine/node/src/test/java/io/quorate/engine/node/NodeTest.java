@@ -43,6 +43,7 @@ class NodeTest {
     @Test
     @Tag("CS-05")
     @Tag("ID-04")
+    @Tag("DG-01")
     void newMemberElectsItselfPublishesAndSetsClusterVersion() {
         member.awaitReady();
         // The cluster version was proposed before this write, so it is applied afterwards.

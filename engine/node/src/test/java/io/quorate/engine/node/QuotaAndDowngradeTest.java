@@ -149,6 +149,7 @@ class QuotaAndDowngradeTest {
     @Tag("MA-20")
     @Tag("MA-21")
     @Tag("ME-17")
+    @Tag("DG-03")
     void downgradeLowersClusterVersionUntilCanceled() {
         await(member.node.propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))));
         await(member.put("k", "v"));

@@ -1,5 +1,6 @@
 package io.quorate.etcd.config;
 
+import io.quorate.etcd.flags.ExperimentalFlags;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
@@ -95,12 +96,10 @@ public final class ServerConfigFactory {
     }
 
     private ServerConfig build(Optional<Path> home, List<String> commandLine) {
-        if (values.string("discovery-fallback").equals("proxy")) {
-            throw new ConfigException(
-                    "v2 proxy is deprecated, and --discovery-fallback can't be configured as"
-                            + " \"proxy\"");
-        }
         configureLogging();
+        for (ServerFlag flag : ExperimentalFlags.translate(values)) {
+            log.warn("flag is deprecated", "flag-name", flag.name(), "hint", flag.help());
+        }
         Addresses addresses = buildAddresses();
         DiscoverySelection.validateFlags(values);
         Raft raft = buildRaftConfig();
@@ -205,7 +204,7 @@ public final class ServerConfigFactory {
      * streams and no file.
      */
     private static void checkRotationOutputs(List<String> outputs) {
-        Set<String> standardStreams = Set.of("default", "stderr", "stdout");
+        Set<String> standardStreams = Set.of("default", "stderr", "stdout", "systemd/journal");
         long fileCount =
                 outputs.stream().filter(output -> !standardStreams.contains(output)).count();
         if (fileCount == 1 || fileCount == 0 && outputs.size() > 1) return;
@@ -293,12 +292,7 @@ public final class ServerConfigFactory {
             String defaultValue =
                     flag.displayedDefault().isEmpty() ? "empty" : flag.displayedDefault();
             throw new ConfigException(
-                    "flag --"
-                            + name
-                            + " is not supported by this release yet; remove it or keep its default"
-                            + " ("
-                            + defaultValue
-                            + ")");
+ "flag --%s supports only its default (%s). %s".formatted(name, defaultValue, flag.note()));
         }
     }
 

@@ -182,9 +182,7 @@ final class ClusteringFlags {
                             Type.DISCOVERY_FALLBACK,
                             "exit",
                             "",
-                            Support.SUPPORTED,
-                            "Behavior when discovery fails.",
-                            "Only exit is supported; proxy is rejected."),
+                            Support.NO_EFFECT, "Behavior when discovery fails.", "The member always exits, because there is no v2 proxy."),
                     ServerFlag.of(
                             "discovery-srv",
                             Section.CLUSTERING,

@@ -50,45 +50,34 @@ final class LegacyFlags {
                             "",
                             Support.SUPPORTED,
                             "Discovery v2: HTTP proxy for the discovery URL.",
-                            ""));
+""),
+ServerFlag.of("experimental-enable-v2v3", Section.LEGACY, Type.STRING, "", "", Support.DEFAULT_ONLY,
+ "Prefix of v3 keys that emulate the v2 store.",
+ "The emulation was removed after etcd 3.5. Its keys remain readable through the v3 API."),
+ServerFlag.of("proxy", Section.LEGACY, Type.STRING, "off", "", Support.DEFAULT_ONLY,
+ "Mode of the v2 proxy.",
+ "The v2 proxy was removed after etcd 3.5; use \"etcd gateway\" instead."),
+proxyTimeout("proxy-dial-timeout", "1000"),
+proxyTimeout("proxy-failure-wait", "5000"),
+proxyTimeout("proxy-read-timeout", "0"),
+proxyTimeout("proxy-refresh-interval", "30000"),
+proxyTimeout("proxy-write-timeout", "5000"));
 
-    /** Hints for flags that etcd 3.7 has removed, by flag name. */
+    /** Hints for flags that etcd removed before 3.5, by flag name. */
     static final Map<String, String> REMOVED_FLAG_HINTS =
             Map.ofEntries(
-                    Map.entry("proxy", "the v2 proxy was removed after etcd 3.5"),
-                    Map.entry("proxy-failure-wait", "the v2 proxy was removed after etcd 3.5"),
-                    Map.entry("proxy-refresh-interval", "the v2 proxy was removed after etcd 3.5"),
-                    Map.entry("proxy-dial-timeout", "the v2 proxy was removed after etcd 3.5"),
-                    Map.entry("proxy-write-timeout", "the v2 proxy was removed after etcd 3.5"),
-                    Map.entry("proxy-read-timeout", "the v2 proxy was removed after etcd 3.5"),
                     Map.entry("ca-file", "use --trusted-ca-file and --client-cert-auth"),
                     Map.entry(
                             "peer-ca-file",
                             "use --peer-trusted-ca-file and --peer-client-cert-auth"),
                     Map.entry("debug", "use --log-level=debug"),
                     Map.entry("log-package-levels", "use --log-level"),
-                    Map.entry("log-output", "use --log-outputs"),
-                    Map.entry(
-                            "experimental-initial-corrupt-check",
-                            "use --feature-gates=InitialCorruptCheck=true"),
-                    Map.entry(
-                            "experimental-compact-hash-check-enabled",
-                            "use --feature-gates=CompactHashCheck=true"),
-                    Map.entry(
-                            "experimental-enable-lease-checkpoint",
-                            "use --feature-gates=LeaseCheckpoint=true"),
-                    Map.entry(
-                            "experimental-enable-lease-checkpoint-persist",
-                            "use --feature-gates=LeaseCheckpointPersist=true"),
-                    Map.entry(
-                            "experimental-txn-mode-write-with-shared-buffer",
-                            "use --feature-gates=TxnModeWriteWithSharedBuffer=true"),
-                    Map.entry(
-                            "experimental-stop-grpc-service-on-defrag",
-                            "use --feature-gates=StopGRPCServiceOnDefrag=true"),
-                    Map.entry(
-                            "experimental-enable-distributed-tracing",
-                            "use --enable-distributed-tracing"));
+                    Map.entry("log-output", "use --log-outputs"));
 
     private LegacyFlags() {}
+
+    private static ServerFlag proxyTimeout(String name, String defaultMillis) {
+        return ServerFlag.of(name, Section.LEGACY, Type.UNSIGNED, defaultMillis, "", Support.NO_EFFECT,
+                "Setting of the v2 proxy, in milliseconds.", "The v2 proxy was removed after etcd 3.5.");
+    }
 }

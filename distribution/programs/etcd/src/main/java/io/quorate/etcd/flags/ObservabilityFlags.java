@@ -58,8 +58,7 @@ final class ObservabilityFlags {
                             "",
                             Support.SUPPORTED,
                             "Log destinations: default, stderr, stdout or file paths.",
-                            "systemd/journal is not supported yet; under systemd, stderr goes to"
-                                    + " the journal."),
+                            "systemd/journal selects stderr, which systemd forwards to the journal."),
                     ServerFlag.of(
                             "log-level",
                             Section.LOGGING,

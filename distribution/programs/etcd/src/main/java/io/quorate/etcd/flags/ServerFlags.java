@@ -12,23 +12,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The table of all flags: those of etcd 3.7 and Quorate's own. */
+/** The table of all flags: those of etcd 3.5 to 3.7 and Quorate's own. */
 public final class ServerFlags {
+    /** The flags of etcd 3.7. */
+    private static final List<ServerFlag> STABLE =
+            Stream.of(MemberFlags.ALL, ClusteringFlags.ALL, SecurityFlags.ALL, ObservabilityFlags.ALL, FeatureFlags.ALL)
+                    .flatMap(List::stream).toList();
+
     /** All flags, in the order of the help text. */
     public static final List<ServerFlag> ALL =
-            Stream.of(
-                            MemberFlags.ALL,
-                            ClusteringFlags.ALL,
-                            SecurityFlags.ALL,
-                            ObservabilityFlags.ALL,
-                            FeatureFlags.ALL,
-                            LegacyFlags.SUPPORTED,
-                            PluginFlags.ALL,
-                            MemoryFlags.ALL,
-                            PolicyFlags.ALL,
+            Stream.of(STABLE, LegacyFlags.SUPPORTED, ExperimentalFlags.define(STABLE), PluginFlags.ALL, MemoryFlags.ALL, PolicyFlags.ALL,
                             List.of(ExtensionFlags.ENABLE_CONSOLE))
-                    .flatMap(List::stream)
-                    .toList();
+                    .flatMap(List::stream).toList();
 
     /** An option that, as in etcd, exists only in the configuration file. Its name is its key. */
     public static final ServerFlag CLIENT_SKIP_SAN_VERIFICATION =
@@ -82,9 +77,6 @@ public final class ServerFlags {
     static String hintForUnknownFlag(String name) {
         String removalHint = LegacyFlags.REMOVED_FLAG_HINTS.get(name);
         if (removalHint != null) return removalHint;
-        if (name.startsWith("experimental-") && BY_NAME.containsKey(name.substring(13))) {
-            return "use --" + name.substring(13);
-        }
         return ClosestMatch.find(name, BY_NAME.keySet())
                 .map(nearestName -> "did you mean --" + nearestName + "?")
                 .orElse("");

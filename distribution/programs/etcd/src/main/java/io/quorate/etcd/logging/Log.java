@@ -154,7 +154,10 @@ public final class Log {
         }
         if (outputNames.contains("/dev/null")) return List.of();
         Set<String> targets = new LinkedHashSet<>();
-        for (String name : outputNames) targets.add(name.equals("default") ? "stderr" : name);
+        for (String name : outputNames) {
+            // systemd forwards standard error to the journal.
+            targets.add(name.equals("default") || name.equals("systemd/journal") ? "stderr" : name);
+        }
         List<OutputStream> outputs = new ArrayList<>();
         for (String target : targets) outputs.add(open(target, rotation));
         return List.copyOf(outputs);
@@ -166,10 +169,6 @@ public final class Log {
                 return standardError;
             case "stdout":
                 return new FileOutputStream(FileDescriptor.out);
-            case "systemd/journal":
-                throw new ConfigException(
-                        "--log-outputs=systemd/journal is not supported by this release yet; under"
-                                + " systemd, use default, which systemd forwards to the journal");
             default:
                 try {
                     if (rotation.isEmpty()) return new FileOutputStream(target, true);

@@ -30,6 +30,7 @@ class ConfigFileTest {
     @Tag("CF-01")
     @Tag("CF-03")
     @Tag("CF-04")
+    @Tag("SD-54")
     void keysAreFlagNames() throws IOException {
         ParsedFlags values =
                 read(
@@ -237,6 +238,7 @@ class ConfigFileTest {
 
     @Test
     @Tag("CF-07")
+    @Tag("SD-56")
     void environmentFileIsRejectedWithHint() {
         String message = readExpectingError("ETCD_NAME=\"x\"\nETCD_DATA_DIR=\"y\"\n");
         assertTrue(message.contains("unmarshal"), message);

@@ -83,16 +83,16 @@ class CommandLineTest {
     }
 
     @ParameterizedTest
-    @Tag("FX-09")
+    @Tag("FX-06")
+    @Tag("FX-08")
     @Tag("FX-12")
     @CsvSource(
             delimiter = '|',
             value = {
                 "--eletion-timeout=5 | did you mean --election-timeout?",
-                "--proxy=on | the v2 proxy was removed after etcd 3.5",
-                "--experimental-corrupt-check-time=1h | use --corrupt-check-time",
-                "--experimental-initial-corrupt-check | use"
-                        + " --feature-gates=InitialCorruptCheck=true",
+                "--log-output=stdout | use --log-outputs",
+                "--log-package-levels=etcdserver=DEBUG | use --log-level",
+                "--peer-ca-file=x | use --peer-trusted-ca-file and --peer-client-cert-auth",
                 "--debug | use --log-level=debug",
                 "--ca-file=x | use --trusted-ca-file and --client-cert-auth",
             })

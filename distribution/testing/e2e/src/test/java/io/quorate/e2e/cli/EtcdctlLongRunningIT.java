@@ -92,6 +92,7 @@ final class EtcdctlLongRunningIT {
 
     @Test
     @Tag("CT-51")
+    @Tag("SD-30")
     void electHandsOverLeadershipOnInterrupt() throws Exception {
         List<String> outputs = new ArrayList<>();
         for (Path etcdctlBinary : etcdctlBinaries()) {

@@ -152,6 +152,7 @@ final class StartFlagsIT {
     @Test
     @Tag("FL-86")
     @Tag("FL-87")
+    @Tag("PK-18")
     void fullLogIsRotatedToTimestampedFile() throws IOException {
         for (var server : serverBinaries().entrySet()) {
             Path directory = members.newDirectory("logs");

@@ -1,5 +1,10 @@
 package io.quorate.e2e.cli;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import org.junit.jupiter.api.Timeout;
+import io.quorate.e2e.framework.Cluster;
+import java.io.BufferedReader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -27,9 +32,23 @@ import java.util.stream.Stream;
 
 /** Tests what a member reads and loads at start-up. */
 final class StartupIT {
+    private static final String PYTHON = "/usr/bin/python3";
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    @Tag("PK-20")
+    void startupLogHasTheMessagesOfEtcd() {
+        for (Path server : List.of(Binaries.etcd37(), Binaries.quorate())) {
+            Member member = members.start("member", server);
+            for (String message : List.of("Running: ", "configuring peer listeners", "configuring client listeners", "starting an etcd server",
+                    "starting local member", "published local member to cluster through raft",
+                    "serving client traffic insecurely; this is strongly discouraged!")) {
+                member.awaitLog("\"msg\":\"" + message + "\"");
+            }
+        }
+    }
 
     /** After the first start, the membership comes from the data directory. */
     @Test
@@ -60,6 +79,39 @@ final class StartupIT {
             assertEquals(before.getKvsList(), after.getKvsList());
             assertEquals(before.getHeader().getClusterId(), after.getHeader().getClusterId());
             assertEquals(before.getHeader().getMemberId(), after.getHeader().getMemberId());
+        }
+    }
+
+    /** systemd starts dependent units on the notification, so the cluster must be serving. */
+    @Test
+    @Tag("PK-11")
+    @Tag("SD-65")
+    @Timeout(300)
+    void systemdIsNotifiedOnlyAfterJoiningTheCluster() throws Exception {
+        assumeTrue(Files.isExecutable(Path.of(PYTHON)), PYTHON + " is not installed");
+        Path socket = members.newDirectory("systemd").resolve("notify");
+        // Java has no Unix datagram sockets.
+        String script = """
+                import socket, sys
+                s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+                s.bind(sys.argv[1])
+                print("bound", flush=True)
+                print(s.recv(100).decode(), flush=True)
+                """;
+        Process receiver = new ProcessBuilder(PYTHON, "-c", script, socket.toString()).start();
+        try (BufferedReader notifications = receiver.inputReader()) {
+            assertEquals("bound", notifications.readLine());
+            Cluster cluster = new Cluster(members, Binaries.quorate()).withMember("a").withMember("b").configureInitialCluster();
+            Member first = cluster.member("a").withEnv("NOTIFY_SOCKET", socket.toString());
+            first.launch();
+            first.awaitLog("became pre-candidate");
+            assertFalse(notifications.ready(), first::diagnostics);
+
+            cluster.member("b").addFlags("--initial-cluster-state=existing").launch();
+            assertEquals("READY=1", notifications.readLine());
+            assertEquals(0, cluster.etcdctlAt(first, "put", "key", "value").exitCode());
+        } finally {
+            receiver.destroyForcibly();
         }
     }
 

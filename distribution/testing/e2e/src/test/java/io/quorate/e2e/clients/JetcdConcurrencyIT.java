@@ -38,6 +38,7 @@ public final class JetcdConcurrencyIT {
     @Tag("LK-04")
     @Tag("LK-05")
     @Tag("T14")
+    @Tag("SD-93")
     void lockIsGrantedInRequestOrder() throws Exception {
         JetcdScenario.assertTranscript(
                 members,
@@ -119,6 +120,7 @@ public final class JetcdConcurrencyIT {
     @Tag("EL-04")
     @Tag("EL-05")
     @Tag("EL-06")
+    @Tag("SD-93")
     void candidatesBecomeLeaderInCampaignOrder() throws Exception {
         JetcdScenario.assertTranscript(
                 members,

@@ -34,6 +34,7 @@ final class KubernetesStorageIT {
     @Tag("GP-05")
     @Tag("WA-25")
     @Tag("WA-26")
+    @Tag("SD-92")
     void consistentListsAreServedFromWatchCacheAlsoThroughProxy() {
         Path testProgram = Binaries.kubernetesStorage();
         Member etcd = members.start("etcd", Binaries.etcd37());

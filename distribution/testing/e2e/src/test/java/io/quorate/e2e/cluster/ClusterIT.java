@@ -58,6 +58,9 @@ final class ClusterIT {
     @Tag("EX-03")
     @Tag("FL-101")
     @Tag("T24")
+    @Tag("SD-34")
+    @Tag("SD-42")
+    @Tag("SD-72")
     void survivesLeaderKillMemberReplacementAndForcedNewCluster() {
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())
@@ -154,6 +157,7 @@ final class ClusterIT {
     @Tag("T24")
     @Tag("T25")
     @Tag("T31")
+    @Tag("SD-38")
     void mixedStorageClusterStaysConsistentThroughMinorityAndMajorityLoss(String transport)
             throws Exception {
         String transportFlag = "--transport=" + transport;

@@ -1,5 +1,6 @@
 package io.quorate.e2e.cluster;
 
+import io.quorate.e2e.framework.Certificates;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -51,6 +52,29 @@ final class DiscoveryIT {
     @Tag("D3-03")
     void v3DiscoveryHostedByQuorate() {
         verifyV3Discovery(members.start("service", Binaries.quorate()));
+    }
+
+    @Test
+    @Tag("FL-44")
+    @Tag("FL-45")
+    void v3DiscoveryUsesMutualTls() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("certificates"));
+        certificates.issue("member");
+        String certificate = certificates.certificate("member");
+        String key = certificates.key("member");
+        Member service = members.create("service", Binaries.etcd37(), "--cert-file=" + certificate, "--key-file=" + key,
+                "--trusted-ca-file=" + certificates.ca(), "--client-cert-auth", "--peer-auto-tls").withTls();
+        service.start();
+        Map<String, String> trustFlagByToken =
+                Map.of("verified", "--discovery-cacert=" + certificates.ca(), "unverified", "--discovery-insecure-skip-tls-verify");
+        trustFlagByToken.forEach((token, trustFlag) -> {
+            List<String> setClusterSize = List.of(Binaries.etcdctl37().toString(), "--endpoints=" + service.endpoint(),
+                    "--cacert=" + certificates.ca(), "--cert=" + certificate, "--key=" + key, "put", "/_etcd/registry/" + token + "/_config/size", "1");
+            assertEquals("OK\n", Exec.run(setClusterSize, Map.of(), "").stdout());
+            members.create(token, Binaries.quorate(), "--name=" + token, "--discovery-token=" + token,
+                    "--discovery-endpoints=" + service.endpoint(), "--discovery-cert=" + certificate, "--discovery-key=" + key, trustFlag)
+                .asClusterMember().start();
+        });
     }
 
     private void verifyV3Discovery(Member service) {

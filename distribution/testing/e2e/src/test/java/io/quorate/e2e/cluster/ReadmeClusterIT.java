@@ -60,6 +60,8 @@ final class ReadmeClusterIT {
     @Test
     @Tag("CS-01")
     @Tag("CL-09")
+    @Tag("PK-24")
+    @Tag("SD-22")
     void documentedCommandsFormClusterThatSurvivesLeaderKill() throws IOException {
         directory = members.newDirectory("readme");
         List<String> blocks = readShellBlocks();

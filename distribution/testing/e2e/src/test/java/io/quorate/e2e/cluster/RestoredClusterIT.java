@@ -59,6 +59,8 @@ final class RestoredClusterIT {
     @Tag("T15")
     @Tag("UT-03")
     @Tag("EX-08")
+    @Tag("PK-22")
+    @Tag("SD-39")
     void survivingOldMemberNeitherJoinsNorDisruptsRestoredCluster(String server)
             throws IOException {
         boolean isQuorate = server.equals("quorate");

@@ -48,6 +48,7 @@ final class JsonGuideIT {
 
     @Test
     @Tag("GW-01")
+    @Tag("FL-26")
     void disabledGatewayReturnsNotFound() {
         Member member = members.start("off", Binaries.quorate(), "--enable-grpc-gateway=false");
         String url = "http://" + member.endpoint() + "/v3/kv/range";

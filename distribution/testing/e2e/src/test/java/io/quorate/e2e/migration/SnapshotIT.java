@@ -97,6 +97,7 @@ class SnapshotIT {
     @Test
     @Tag("UT-03")
     @Tag("UT-04")
+    @Tag("SD-41")
     void quorateRestoresEtcdSnapshot() throws IOException {
         Member etcd = members.start("etcd", Binaries.etcd37());
         populate(etcd);

@@ -25,6 +25,7 @@ class PackagesIT {
     @Test
     @Tag("PK-10")
     @Tag("PK-12")
+    @Tag("SD-67")
     void debAndRpmContainSameFilesAndRunnableServer() throws IOException {
         ReleaseArtifacts.requirePrograms("dpkg-deb", "rpm");
         Path directory = members.newDirectory("packages");

@@ -1,5 +1,6 @@
 package io.quorate.e2e.security;
 
+import org.junit.jupiter.api.Tag;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -134,6 +135,7 @@ final class SecurityIT {
     }
 
     @Test
+    @Tag("T18")
     void jwtIssuedBeforeCredentialsChangedIsRejectedByEveryRpc() throws Exception {
         Path key = Files.writeString(members.newDirectory("keys").resolve("key"), "k".repeat(32));
         Member member =

@@ -218,6 +218,7 @@ final class TlsIT {
     @Test
     @Tag("DN-07")
     @Tag("SD-20")
+    @Tag("T30")
     void srvDiscoveredPeerCertificateMustMatchDomain() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issueForDomain("example.com", "inside");
@@ -404,6 +405,7 @@ final class TlsIT {
     @Test
     @Tag("GW-14")
     @Tag("TL-14")
+    @Tag("SE-105")
     void jsonGatewayRejectsCommonNameWhileAuthIsEnabled() throws Exception {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("server", "O=servers");
@@ -522,6 +524,7 @@ final class TlsIT {
     @Tag("FL-62")
     @Tag("FL-69")
     @Tag("SD-10")
+    @Tag("T30")
     void autoTlsCertificatesPersistAndReloadWithoutRestart() throws Exception {
         Cluster cluster =
                 new Cluster(members, Binaries.quorate())

@@ -110,6 +110,7 @@ final class ServerTlsIT {
     /** This test takes ten seconds, because it waits for the handshake timeout. */
     @Test
     @Tag("TL-18")
+    @Tag("T30")
     void stalledHandshakeTimesOutButEstablishedConnectionStaysOpen(@TempDir Path socketDir)
             throws Exception {
         peerUrlsByName.put("a", reserveUrl("https"));

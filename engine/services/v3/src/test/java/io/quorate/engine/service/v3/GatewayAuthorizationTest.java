@@ -147,6 +147,7 @@ final class GatewayAuthorizationTest {
     @Tag("GW-11")
     @Tag("SE-92")
     @Tag("SE-93")
+    @Tag("T18")
     void gatewayAndGrpcEnforceTheSamePermissions() throws Exception {
         enableAuth();
         Map<String, MethodDescriptor<?, ?>> methods = new HashMap<>();

@@ -477,6 +477,7 @@ class AuthServiceTest {
     @Test
     @Tag("LE-14")
     @Tag("SE-111")
+    @Tag("T18")
     void leaseOperationsRequirePermissionOnAttachedKeys() {
         enableAuth();
         String token = userToken();

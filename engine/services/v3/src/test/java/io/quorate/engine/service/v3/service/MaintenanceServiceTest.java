@@ -230,6 +230,7 @@ class MaintenanceServiceTest {
     @Test
     @Tag("MA-19")
     @Tag("MA-22")
+    @Tag("DG-03")
     void downgradeAllowsOnlyPreviousMinorVersion() {
         assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "3.6").getVersion());
         assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "3.6.4").getVersion());
