@@ -330,6 +330,7 @@ final class TlsContextsTest {
     @Tag("TL-10")
     @Tag("FL-59")
     @Tag("FL-70")
+    @Tag("T30")
     void revocationAppliesToNextConnection() throws Exception {
         Path crlFile = authority.writeCrl();
         TlsContexts server =

@@ -107,7 +107,8 @@ public final class ServerProcess implements AutoCloseable {
         // Do not leak the server if the benchmark is interrupted.
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().unstarted(process::destroyForcibly));
-        Thread.ofVirtual().start(this::readOutput);
+        // Reading from a pipe would occupy a carrier thread that the virtual client threads need.
+        Thread.ofPlatform().daemon().name("server-output").start(this::readOutput);
     }
 
     /** Starts a single-member cluster. */

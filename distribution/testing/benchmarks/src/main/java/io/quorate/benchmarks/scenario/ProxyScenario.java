@@ -51,7 +51,7 @@ final class ProxyScenario implements AutoCloseable {
         // Do not leak the proxy if the benchmark is interrupted.
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().unstarted(process::destroyForcibly));
-        Thread.ofVirtual().start(this::readOutput);
+        Thread.ofPlatform().daemon().name("server-output").start(this::readOutput);
     }
 
     private static int freePort() {

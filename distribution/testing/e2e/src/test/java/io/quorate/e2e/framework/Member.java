@@ -172,7 +172,7 @@ public final class Member {
             throw new UncheckedIOException("cannot run " + executable, e);
         }
         Process startedProcess = process;
-        outputThread = Thread.ofVirtual().start(() -> copyOutput(startedProcess));
+        outputThread = Thread.ofPlatform().daemon().start(() -> copyOutput(startedProcess));
     }
 
     private List<String> command() {
