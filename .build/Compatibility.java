@@ -16,8 +16,8 @@ import java.util.stream.Stream;
  * docs/reference/features.tsv} and the feature IDs that tests reference.
  *
  * <p>{@code Compatibility write DIR} updates the page. {@code Compatibility check DIR} exits with
- * status 1 if the page is stale. Both fail if a test references an unknown ID. The check also
- * fails if a feature has neither a test nor a reason for being out of scope.
+ * status 1 if the page is stale. Both fail if a test references an unknown ID. The check also fails
+ * if a feature has neither a test nor a reason for being out of scope.
  */
 public final class Compatibility {
     private static final Pattern FEATURE_ID = Pattern.compile("[A-Z][A-Z0-9]-\\d+|T\\d+");

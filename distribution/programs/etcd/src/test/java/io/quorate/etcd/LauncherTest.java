@@ -1,14 +1,9 @@
 package io.quorate.etcd;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import java.net.NetworkInterface;
-import java.net.URI;
-import java.net.InetAddress;
-import java.nio.file.Files;
-import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.api.common.MemberUrl;
 import io.quorate.cli.flag.UsageException;
@@ -29,8 +24,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -294,8 +294,14 @@ class LauncherTest {
     @Tag("FL-41")
     @Tag("FL-42")
     void discoveryTimeoutsArePassedToTokenPlugin() {
-        Map<String, String> settings = buildConfig("--discovery-token t --discovery-endpoints http://a:1 --discovery-request-timeout 1s"
-                + " --discovery-keepalive-time 2s --discovery-keepalive-timeout 3s").orElseThrow().bootstrap().settings();
+        Map<String, String> settings =
+                buildConfig(
+                                "--discovery-token t --discovery-endpoints http://a:1"
+                                        + " --discovery-request-timeout 1s --discovery-keepalive-time"
+                                        + " 2s --discovery-keepalive-timeout 3s")
+                        .orElseThrow()
+                        .bootstrap()
+                        .settings();
         assertEquals("1000000000ns", settings.get("request-timeout"));
         assertEquals("2000000000ns", settings.get("keepalive-time"));
         assertEquals("3000000000ns", settings.get("keepalive-timeout"));
@@ -305,10 +311,15 @@ class LauncherTest {
     @Tag("SD-01")
     @Tag("SD-89")
     void defaultsDescribeSingleMemberOnLocalhost() throws UsageException {
-        ServerConfig config = launcher(Map.of()).configure(List.of(), CommandLine.parse(List.of())).orElseThrow();
+        ServerConfig config =
+                launcher(Map.of()).configure(List.of(), CommandLine.parse(List.of())).orElseThrow();
         assertEquals(Path.of("default.etcd"), config.dataDir());
-        assertEquals(List.of("http://localhost:2379"), MemberUrl.toStrings(config.addresses().listenClient()));
-        assertEquals(List.of("http://localhost:2380"), MemberUrl.toStrings(config.addresses().listenPeer()));
+        assertEquals(
+                List.of("http://localhost:2379"),
+                MemberUrl.toStrings(config.addresses().listenClient()));
+        assertEquals(
+                List.of("http://localhost:2380"),
+                MemberUrl.toStrings(config.addresses().listenPeer()));
         assertEquals("default=http://localhost:2380", config.bootstrap().initialCluster());
     }
 
@@ -316,19 +327,34 @@ class LauncherTest {
     @Tag("SD-02")
     @Tag("SD-04")
     void listenUrlsTakeWildcardAndAdvertisedUrlsTakeHostNames() {
-        var addresses = buildConfig("-listen-client-urls http://0.0.0.0:2379,http://0.0.0.0:4001"
-                + " -advertise-client-urls http://etcd.example.com:2379").orElseThrow().addresses();
-        assertEquals(List.of("http://0.0.0.0:2379", "http://0.0.0.0:4001"), MemberUrl.toStrings(addresses.listenClient()));
-        assertEquals(List.of("http://etcd.example.com:2379"), MemberUrl.toStrings(addresses.advertiseClient()));
+        var addresses =
+                buildConfig(
+                                "-listen-client-urls http://0.0.0.0:2379,http://0.0.0.0:4001"
+                                        + " -advertise-client-urls http://etcd.example.com:2379")
+                        .orElseThrow()
+                        .addresses();
+        assertEquals(
+                List.of("http://0.0.0.0:2379", "http://0.0.0.0:4001"),
+                MemberUrl.toStrings(addresses.listenClient()));
+        assertEquals(
+                List.of("http://etcd.example.com:2379"),
+                MemberUrl.toStrings(addresses.advertiseClient()));
     }
 
     @Test
     @Tag("CF-11")
     void wildcardListenerAdvertisesAddressOfDefaultRoute() throws IOException {
-        List<MemberUrl> advertised = buildConfig("--listen-peer-urls http://0.0.0.0:2380").orElseThrow().addresses().advertisePeer();
-        assumeTrue(Files.readAllLines(Path.of("/proc/net/route")).stream().anyMatch(route -> route.matches("\\S+\t00000000\t.*")),
+        List<MemberUrl> advertised =
+                buildConfig("--listen-peer-urls http://0.0.0.0:2380")
+                        .orElseThrow()
+                        .addresses()
+                        .advertisePeer();
+        assumeTrue(
+                Files.readAllLines(Path.of("/proc/net/route")).stream()
+                        .anyMatch(route -> route.matches("\\S+\t00000000\t.*")),
                 "this host has no default route");
-        InetAddress address = InetAddress.ofLiteral(URI.create(advertised.getFirst().toString()).getHost());
+        InetAddress address =
+                InetAddress.ofLiteral(URI.create(advertised.getFirst().toString()).getHost());
         assertFalse(NetworkInterface.getByInetAddress(address).isLoopback(), address::toString);
     }
 
@@ -515,7 +541,7 @@ class LauncherTest {
                                 "--snapshot-count=10000",
                                 "--trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt",
                                 "--experimental-initial-corrupt-check=true",
-"--watch-progress-notify-interval=5s"));
+                                "--watch-progress-notify-interval=5s"));
         assertEquals(
                 Duration.ofSeconds(5),
                 config.orElseThrow().limits().watchProgressInterval(),

@@ -1,6 +1,5 @@
 package io.quorate.etcd.config;
 
-import io.quorate.etcd.flags.ExperimentalFlags;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
@@ -29,6 +28,7 @@ import io.quorate.engine.server.config.ServerConfig.Security;
 import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.policy.RequestLimit;
+import io.quorate.etcd.flags.ExperimentalFlags;
 import io.quorate.etcd.flags.ExtensionFlags;
 import io.quorate.etcd.flags.FeatureGates;
 import io.quorate.etcd.flags.ParsedFlags;
@@ -292,7 +292,8 @@ public final class ServerConfigFactory {
             String defaultValue =
                     flag.displayedDefault().isEmpty() ? "empty" : flag.displayedDefault();
             throw new ConfigException(
- "flag --%s supports only its default (%s). %s".formatted(name, defaultValue, flag.note()));
+                    "flag --%s supports only its default (%s). %s"
+                            .formatted(name, defaultValue, flag.note()));
         }
     }
 

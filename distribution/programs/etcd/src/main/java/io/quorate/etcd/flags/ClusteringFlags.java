@@ -182,7 +182,9 @@ final class ClusteringFlags {
                             Type.DISCOVERY_FALLBACK,
                             "exit",
                             "",
-                            Support.NO_EFFECT, "Behavior when discovery fails.", "The member always exits, because there is no v2 proxy."),
+                            Support.NO_EFFECT,
+                            "Behavior when discovery fails.",
+                            "The member always exits, because there is no v2 proxy."),
                     ServerFlag.of(
                             "discovery-srv",
                             Section.CLUSTERING,

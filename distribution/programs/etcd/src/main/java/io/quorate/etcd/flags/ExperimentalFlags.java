@@ -91,7 +91,9 @@ public final class ExperimentalFlags {
         for (String name : PROMOTED) {
             if (!values.isSet(PREFIX + name)) continue;
             translated.add(ServerFlags.get(PREFIX + name));
-            if (!values.isSet(name)) values.set(ServerFlags.get(name), values.string(PREFIX + name));
+            if (!values.isSet(name)) {
+                values.set(ServerFlags.get(name), values.string(PREFIX + name));
+            }
         }
         GATES.forEach((name, gate) -> {
             if (!values.isSet(PREFIX + name)) return;

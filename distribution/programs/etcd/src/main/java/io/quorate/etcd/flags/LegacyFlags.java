@@ -50,18 +50,32 @@ final class LegacyFlags {
                             "",
                             Support.SUPPORTED,
                             "Discovery v2: HTTP proxy for the discovery URL.",
-""),
-ServerFlag.of("experimental-enable-v2v3", Section.LEGACY, Type.STRING, "", "", Support.DEFAULT_ONLY,
- "Prefix of v3 keys that emulate the v2 store.",
- "The emulation was removed after etcd 3.5. Its keys remain readable through the v3 API."),
-ServerFlag.of("proxy", Section.LEGACY, Type.STRING, "off", "", Support.DEFAULT_ONLY,
- "Mode of the v2 proxy.",
- "The v2 proxy was removed after etcd 3.5; use \"etcd gateway\" instead."),
-proxyTimeout("proxy-dial-timeout", "1000"),
-proxyTimeout("proxy-failure-wait", "5000"),
-proxyTimeout("proxy-read-timeout", "0"),
-proxyTimeout("proxy-refresh-interval", "30000"),
-proxyTimeout("proxy-write-timeout", "5000"));
+                            ""),
+                    ServerFlag.of(
+                            "experimental-enable-v2v3",
+                            Section.LEGACY,
+                            Type.STRING,
+                            "",
+                            "",
+                            Support.DEFAULT_ONLY,
+                            "Prefix of v3 keys that emulate the v2 store.",
+                            "The emulation was removed after etcd 3.5. Its keys remain readable"
+                                    + " through the v3 API."),
+                    ServerFlag.of(
+                            "proxy",
+                            Section.LEGACY,
+                            Type.STRING,
+                            "off",
+                            "",
+                            Support.DEFAULT_ONLY,
+                            "Mode of the v2 proxy.",
+                            "The v2 proxy was removed after etcd 3.5; use \"etcd gateway\""
+                                    + " instead."),
+                    proxyTimeout("proxy-dial-timeout", "1000"),
+                    proxyTimeout("proxy-failure-wait", "5000"),
+                    proxyTimeout("proxy-read-timeout", "0"),
+                    proxyTimeout("proxy-refresh-interval", "30000"),
+                    proxyTimeout("proxy-write-timeout", "5000"));
 
     /** Hints for flags that etcd removed before 3.5, by flag name. */
     static final Map<String, String> REMOVED_FLAG_HINTS =
@@ -77,7 +91,14 @@ proxyTimeout("proxy-write-timeout", "5000"));
     private LegacyFlags() {}
 
     private static ServerFlag proxyTimeout(String name, String defaultMillis) {
-        return ServerFlag.of(name, Section.LEGACY, Type.UNSIGNED, defaultMillis, "", Support.NO_EFFECT,
-                "Setting of the v2 proxy, in milliseconds.", "The v2 proxy was removed after etcd 3.5.");
+        return ServerFlag.of(
+                name,
+                Section.LEGACY,
+                Type.UNSIGNED,
+                defaultMillis,
+                "",
+                Support.NO_EFFECT,
+                "Setting of the v2 proxy, in milliseconds.",
+                "The v2 proxy was removed after etcd 3.5.");
     }
 }

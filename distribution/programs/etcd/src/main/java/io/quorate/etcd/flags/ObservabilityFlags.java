@@ -58,7 +58,8 @@ final class ObservabilityFlags {
                             "",
                             Support.SUPPORTED,
                             "Log destinations: default, stderr, stdout or file paths.",
-                            "systemd/journal selects stderr, which systemd forwards to the journal."),
+                            "systemd/journal selects stderr, which systemd forwards to the"
+                                    + " journal."),
                     ServerFlag.of(
                             "log-level",
                             Section.LOGGING,

@@ -241,7 +241,12 @@ public record ServerFlag(
         },
         V2_DEPRECATION("phase") {
             private static final Set<String> PHASES =
-                    Set.of("not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone");
+                    Set.of(
+                            "not-yet",
+                            "write-only",
+                            "write-only-skip-check",
+                            "write-only-drop-data",
+                            "gone");
 
             @Override
             String canonicalize(String text) {

@@ -16,14 +16,27 @@ import java.util.stream.Stream;
 public final class ServerFlags {
     /** The flags of etcd 3.7. */
     private static final List<ServerFlag> STABLE =
-            Stream.of(MemberFlags.ALL, ClusteringFlags.ALL, SecurityFlags.ALL, ObservabilityFlags.ALL, FeatureFlags.ALL)
-                    .flatMap(List::stream).toList();
+            Stream.of(
+                            MemberFlags.ALL,
+                            ClusteringFlags.ALL,
+                            SecurityFlags.ALL,
+                            ObservabilityFlags.ALL,
+                            FeatureFlags.ALL)
+                    .flatMap(List::stream)
+                    .toList();
 
     /** All flags, in the order of the help text. */
     public static final List<ServerFlag> ALL =
-            Stream.of(STABLE, LegacyFlags.SUPPORTED, ExperimentalFlags.define(STABLE), PluginFlags.ALL, MemoryFlags.ALL, PolicyFlags.ALL,
+            Stream.of(
+                            STABLE,
+                            LegacyFlags.SUPPORTED,
+                            ExperimentalFlags.define(STABLE),
+                            PluginFlags.ALL,
+                            MemoryFlags.ALL,
+                            PolicyFlags.ALL,
                             List.of(ExtensionFlags.ENABLE_CONSOLE))
-                    .flatMap(List::stream).toList();
+                    .flatMap(List::stream)
+                    .toList();
 
     /** An option that, as in etcd, exists only in the configuration file. Its name is its key. */
     public static final ServerFlag CLIENT_SKIP_SAN_VERIFICATION =

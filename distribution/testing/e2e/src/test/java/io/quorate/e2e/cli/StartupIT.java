@@ -1,12 +1,9 @@
 package io.quorate.e2e.cli;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import org.junit.jupiter.api.Timeout;
-import io.quorate.e2e.framework.Cluster;
-import java.io.BufferedReader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 
@@ -14,6 +11,7 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -22,8 +20,10 @@ import io.quorate.e2e.v2.V2Request;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,9 +42,15 @@ final class StartupIT {
     void startupLogHasTheMessagesOfEtcd() {
         for (Path server : List.of(Binaries.etcd37(), Binaries.quorate())) {
             Member member = members.start("member", server);
-            for (String message : List.of("Running: ", "configuring peer listeners", "configuring client listeners", "starting an etcd server",
-                    "starting local member", "published local member to cluster through raft",
-                    "serving client traffic insecurely; this is strongly discouraged!")) {
+            for (String message :
+                    List.of(
+                            "Running: ",
+                            "configuring peer listeners",
+                            "configuring client listeners",
+                            "starting an etcd server",
+                            "starting local member",
+                            "published local member to cluster through raft",
+                            "serving client traffic insecurely; this is strongly discouraged!")) {
                 member.awaitLog("\"msg\":\"" + message + "\"");
             }
         }
@@ -91,7 +97,8 @@ final class StartupIT {
         assumeTrue(Files.isExecutable(Path.of(PYTHON)), PYTHON + " is not installed");
         Path socket = members.newDirectory("systemd").resolve("notify");
         // Java has no Unix datagram sockets.
-        String script = """
+        String script =
+                """
                 import socket, sys
                 s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
                 s.bind(sys.argv[1])
@@ -101,7 +108,11 @@ final class StartupIT {
         Process receiver = new ProcessBuilder(PYTHON, "-c", script, socket.toString()).start();
         try (BufferedReader notifications = receiver.inputReader()) {
             assertEquals("bound", notifications.readLine());
-            Cluster cluster = new Cluster(members, Binaries.quorate()).withMember("a").withMember("b").configureInitialCluster();
+            Cluster cluster =
+                    new Cluster(members, Binaries.quorate())
+                            .withMember("a")
+                            .withMember("b")
+                            .configureInitialCluster();
             Member first = cluster.member("a").withEnv("NOTIFY_SOCKET", socket.toString());
             first.launch();
             first.awaitLog("became pre-candidate");

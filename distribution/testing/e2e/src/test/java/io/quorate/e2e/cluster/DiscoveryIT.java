@@ -1,10 +1,10 @@
 package io.quorate.e2e.cluster;
 
-import io.quorate.e2e.framework.Certificates;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -62,18 +62,46 @@ final class DiscoveryIT {
         certificates.issue("member");
         String certificate = certificates.certificate("member");
         String key = certificates.key("member");
-        Member service = members.create("service", Binaries.etcd37(), "--cert-file=" + certificate, "--key-file=" + key,
-                "--trusted-ca-file=" + certificates.ca(), "--client-cert-auth", "--peer-auto-tls").withTls();
+        Member service =
+                members.create(
+                                "service",
+                                Binaries.etcd37(),
+                                "--cert-file=" + certificate,
+                                "--key-file=" + key,
+                                "--trusted-ca-file=" + certificates.ca(),
+                                "--client-cert-auth",
+                                "--peer-auto-tls")
+                        .withTls();
         service.start();
         Map<String, String> trustFlagByToken =
-                Map.of("verified", "--discovery-cacert=" + certificates.ca(), "unverified", "--discovery-insecure-skip-tls-verify");
+                Map.of(
+                        "verified",
+                        "--discovery-cacert=" + certificates.ca(),
+                        "unverified",
+                        "--discovery-insecure-skip-tls-verify");
         trustFlagByToken.forEach((token, trustFlag) -> {
-            List<String> setClusterSize = List.of(Binaries.etcdctl37().toString(), "--endpoints=" + service.endpoint(),
-                    "--cacert=" + certificates.ca(), "--cert=" + certificate, "--key=" + key, "put", "/_etcd/registry/" + token + "/_config/size", "1");
+            List<String> setClusterSize =
+                    List.of(
+                            Binaries.etcdctl37().toString(),
+                            "--endpoints=" + service.endpoint(),
+                            "--cacert=" + certificates.ca(),
+                            "--cert=" + certificate,
+                            "--key=" + key,
+                            "put",
+                            "/_etcd/registry/" + token + "/_config/size",
+                            "1");
             assertEquals("OK\n", Exec.run(setClusterSize, Map.of(), "").stdout());
-            members.create(token, Binaries.quorate(), "--name=" + token, "--discovery-token=" + token,
-                    "--discovery-endpoints=" + service.endpoint(), "--discovery-cert=" + certificate, "--discovery-key=" + key, trustFlag)
-                .asClusterMember().start();
+            members.create(
+                            token,
+                            Binaries.quorate(),
+                            "--name=" + token,
+                            "--discovery-token=" + token,
+                            "--discovery-endpoints=" + service.endpoint(),
+                            "--discovery-cert=" + certificate,
+                            "--discovery-key=" + key,
+                            trustFlag)
+                    .asClusterMember()
+                    .start();
         });
     }
 
