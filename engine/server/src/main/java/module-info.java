@@ -35,6 +35,7 @@ module io.quorate.engine.server {
     exports io.quorate.engine.server.offline;
     exports io.quorate.engine.server.plugin;
     exports io.quorate.engine.server.process;
+    exports io.quorate.engine.server.storage;
 
     uses io.quorate.engine.service.extension.HttpExtension;
     uses io.quorate.spi.audit.AuditProvider;

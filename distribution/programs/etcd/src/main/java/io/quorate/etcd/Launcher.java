@@ -15,6 +15,7 @@ import io.quorate.etcd.config.ConfigFile;
 import io.quorate.etcd.config.DistributionDefaults;
 import io.quorate.etcd.config.EnvironmentVariables;
 import io.quorate.etcd.config.EnvironmentVariables.ShadowedVariableException;
+import io.quorate.etcd.config.RecordedPlugins;
 import io.quorate.etcd.config.ServerConfigFactory;
 import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.flags.CommandLine.Arguments;
@@ -176,14 +177,13 @@ public final class Launcher {
         if (configFile.isEmpty()) configFile = environment.getOrDefault("ETCD_CONFIG_FILE", "");
         if (configFile.isEmpty()) {
             EnvironmentVariables.apply(environment, parsedArguments.values(), log);
-            DistributionDefaults.apply(
-                    DistributionDefaults.read(home), parsedArguments.values(), log);
+            applyDefaults(parsedArguments.values());
             return ServerConfigFactory.build(
                     parsedArguments.values(), false, home, log, redactedCommandLine);
         }
         ParsedFlags values = ConfigFile.read(Path.of(configFile), log);
         values.overrideDefaults(parsedArguments.values().defaultOverrides());
-        DistributionDefaults.apply(DistributionDefaults.read(home), values, log);
+        applyDefaults(values);
         try {
             return ServerConfigFactory.build(values, true, home, log, redactedCommandLine);
         } finally {
@@ -193,6 +193,12 @@ public final class Launcher {
                     "path",
                     configFile);
         }
+    }
+
+    private void applyDefaults(ParsedFlags values) {
+        DistributionConfig distribution = DistributionDefaults.read(home);
+        RecordedPlugins.apply(distribution, values);
+        DistributionDefaults.apply(distribution, values, log);
     }
 
     private void logArguments(List<String> arguments) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.CapturedLog;
 
@@ -53,6 +54,20 @@ class DistributionDefaultsTest {
                 Map.of("rocks", Map.of("a", "1", "b", "3")),
                 buildConfig("--storage-setting=rocks.b=3").storage().settings());
         assertEquals(Map.of(), buildConfig("--storage-state=file").storage().settings());
+    }
+
+    @Test
+    void recordedPluginsOverrideDefaultsButNotFlags() throws Exception {
+        writeDistributionConfig(
+                "--data-dir=" + home, "--storage-state=rocks", "--storage-setting=rocks.a=1");
+        var recorded = new MemberDescriptor("xodus", "file", "http2");
+        recorded.write(Files.createDirectory(home.resolve("member")));
+        assertEquals(recorded, MemberDescriptor.of(buildConfig()));
+        assertEquals(Map.of(), buildConfig().storage().settings());
+        environment.put("ETCD_TRANSPORT", "tcp");
+        assertEquals(
+                new MemberDescriptor("file", "file", "tcp"),
+                MemberDescriptor.of(buildConfig("--storage-log=file")));
     }
 
     @Test

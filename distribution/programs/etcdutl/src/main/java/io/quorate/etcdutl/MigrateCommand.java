@@ -12,6 +12,7 @@ import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.server.offline.KeyMigration;
 import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.server.offline.StorageMigration;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.ReadView;
 
 import java.nio.file.Path;
@@ -69,7 +70,8 @@ final class MigrateCommand {
                 Flag.string(
                         INTO,
                         "Copy the data to this empty data directory, using the plugins given by"
-                                + " --storage-log and --storage-state, and verify the copy"),
+                                + " --storage-log and --storage-state (default: unchanged), and verify"
+                                + " the copy"),
                 Flag.bool(V2_KEYS, "Copy the v2 keys to the v3 key space; the v2 keys are kept"),
                 Flag.bool(NO_TTL, "Skip keys that have a TTL (with --v2-keys)"),
                 Flag.string(
@@ -126,13 +128,18 @@ final class MigrateCommand {
     }
 
     private static void copyToNewStorage(Invocation invocation, Installation installation) {
-        StorageMigration.Request request =
-                new StorageMigration.Request(
-                        SnapshotCommands.toPath(invocation.flags().getString(DATA_DIR)),
-                        SnapshotCommands.optionalPath(invocation.flags(), WAL_DIR),
-                        SnapshotCommands.toPath(invocation.flags().getString(INTO)),
-                        StorageFlags.storageConfig(invocation.flags(), installation));
+        FlagValues flags = invocation.flags();
+        MemberLayout source =
+                new MemberLayout(
+                        SnapshotCommands.toPath(flags.getString(DATA_DIR)),
+                        SnapshotCommands.optionalPath(flags, WAL_DIR));
         OfflineErrors.runAndTranslate(() -> {
+            StorageMigration.Request request =
+                    new StorageMigration.Request(
+                            source.dataDir(),
+                            source.configuredWalDir(),
+                            SnapshotCommands.toPath(flags.getString(INTO)),
+                            StorageFlags.forCopyOf(source, flags, installation));
             StorageMigration.Result result = StorageMigration.run(request);
             new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "etcdutl/migrate")
                     .accept(

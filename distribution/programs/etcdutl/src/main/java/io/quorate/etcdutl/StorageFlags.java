@@ -6,6 +6,8 @@ import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.MemberDescriptor;
+import io.quorate.engine.server.storage.MemberLayout;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,7 +58,21 @@ final class StorageFlags {
                 usage);
     }
 
-    static ServerConfig.Storage storageConfig(FlagValues flags, Installation installation) {
+    /** Returns the configuration for a copy, which keeps the source's plugins by default. */
+    static ServerConfig.Storage forCopyOf(
+            MemberLayout source, FlagValues flags, Installation installation) {
+        Map<String, String> recorded = new HashMap<>(MemberDescriptor.recordedFlags(source));
+        recorded.keySet().retainAll(Set.of(LOG_PLUGIN_FLAG, STATE_PLUGIN_FLAG));
+        recorded.keySet().removeIf(flags::isSet);
+        ServerConfig.Storage selected = storageConfig(flags, installation);
+        return storageConfig(
+                recorded.getOrDefault(LOG_PLUGIN_FLAG, selected.log()),
+                recorded.getOrDefault(STATE_PLUGIN_FLAG, selected.state()),
+                flags,
+                installation);
+    }
+
+    private static ServerConfig.Storage storageConfig(FlagValues flags, Installation installation) {
         return storageConfig(
                 Latin1Strings.decodeUtf8(flags.getString(LOG_PLUGIN_FLAG)),
                 Latin1Strings.decodeUtf8(flags.getString(STATE_PLUGIN_FLAG)),

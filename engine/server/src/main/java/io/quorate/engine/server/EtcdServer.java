@@ -16,6 +16,9 @@ import io.quorate.engine.server.network.PeerNetwork;
 import io.quorate.engine.server.process.MemoryLock;
 import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberDescriptor;
+import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.server.storage.MemberLock;
 import io.quorate.engine.server.storage.StartupDefragmenter;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.service.http.HttpRoutes;
@@ -81,6 +84,9 @@ public final class EtcdServer implements AutoCloseable {
     private Node startNode(ServerComponent component) {
         boolean started = false;
         try {
+            if (Stores.isDurable(config.storage(), component.plugins())) {
+                DataDirectory.guardAgainstEtcd(MemberLayout.of(config));
+            }
             Node startedNode = component.node();
             started = true;
             return startedNode;
@@ -112,6 +118,13 @@ public final class EtcdServer implements AutoCloseable {
     public static EtcdServer start(ServerConfig config) {
         ServerComponent component = ServerComponent.create(config);
         ResourceLimits.check(config, component.memory());
+        MemberLayout layout = MemberLayout.of(config);
+        try (var _ = StartException.wrapConfigErrors(() -> MemberLock.await(layout))) {
+            return start(config, component);
+        }
+    }
+
+    private static EtcdServer start(ServerConfig config, ServerComponent component) {
         // Run every step that can reject the configuration before storage is opened, in this order.
         DataDirectory directory = StartException.wrapConfigErrors(component::dataDirectory);
         component.tls();
@@ -131,6 +144,10 @@ public final class EtcdServer implements AutoCloseable {
             throw e;
         }
         try {
+            // Only plugins that have accepted their settings are remembered.
+            if (Stores.isDurable(config.storage(), component.plugins())) {
+                MemberDescriptor.of(config).update(MemberLayout.of(config));
+            }
             server.servePeers(component.routes());
             server.clientListeners.bind();
         } catch (RuntimeException | Error e) {

@@ -186,7 +186,7 @@ class EtcdServerIT {
     @Test
     void etcdDataDirectoryIsRejectedUnmodified() throws IOException {
         ServerConfig config = config("file", ANY_PORT);
-        Files.createDirectories(config.memberDir().resolve("snap"));
+        Files.createFile(Files.createDirectories(config.memberDir().resolve("snap")).resolve("db"));
         assertTrue(startError(config).contains("was written by etcd"));
         assertFalse(Files.exists(config.logDir()));
     }

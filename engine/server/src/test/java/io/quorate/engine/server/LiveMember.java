@@ -12,6 +12,8 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.storage.MemberLayout;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -35,8 +38,23 @@ public final class LiveMember implements AutoCloseable {
 
     /** Starts a member on a data directory and waits until it is ready. */
     public LiveMember(Path dataDir, String storagePlugin) throws Exception {
-        this.dataDir = dataDir;
-        server = EtcdServer.start(EtcdServerIT.config(dataDir, storagePlugin));
+        this(new MemberLayout(dataDir, Optional.empty()), ServerConfig.Storage.of(storagePlugin));
+    }
+
+    public LiveMember(MemberLayout layout, ServerConfig.Storage storage) throws Exception {
+        this.dataDir = layout.dataDir();
+        ServerConfig defaults = EtcdServerIT.config(dataDir, storage.state());
+        server =
+                EtcdServer.start(
+                        new ServerConfig(
+                                defaults.name(),
+                                dataDir,
+                                layout.configuredWalDir(),
+                                defaults.addresses(),
+                                defaults.bootstrap(),
+                                defaults.raft(),
+                                defaults.limits(),
+                                storage));
         server.ready().get(60, TimeUnit.SECONDS);
         channel =
                 NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())

@@ -75,7 +75,10 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
                         + storedMarker.format;
         if (!storedMarker.plugin.equals(plugin)) {
             throw new StorageException.IncompatibleFormatException(
-                    origin + "; this server uses \"" + plugin + "\". See etcdutl migrate.");
+                    origin
+                            + "; this server uses \""
+                            + plugin
+                            + "\". Select the plugin that wrote it.");
         }
         if (storedMarker.part != part) {
             throw new StorageException.IncompatibleFormatException(

@@ -13,7 +13,8 @@ import java.util.concurrent.Executor;
 @Stable(since = "1.0")
 public interface StorageEnv {
     /**
-     * Returns the data directory. It exists, and is used exclusively by this log or state store.
+     * Returns the data directory. It exists, and is used exclusively by this log or state store. It
+     * may contain subdirectories of others, such as {@code lost+found}, which must be left alone.
      */
     Path directory();
 

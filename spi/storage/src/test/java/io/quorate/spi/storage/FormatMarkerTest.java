@@ -37,7 +37,7 @@ class FormatMarkerTest {
         assertEquals(
                 directory
                         + " was written by \"xodus\" format 1; this server uses \"file\"."
-                        + " See etcdutl migrate.",
+                        + " Select the plugin that wrote it.",
                 rejectionMessage(new FormatMarker("file", Part.LOG, 1)));
     }
 

@@ -34,12 +34,17 @@ public final class DurableFiles {
      * @param target replaced if it is a file or an empty directory
      */
     public static void publish(Path stagingPath, Path target) throws IOException {
-        for (Path path : listTree(stagingPath)) {
+        syncTree(stagingPath);
+        Files.move(stagingPath, target, StandardCopyOption.ATOMIC_MOVE);
+        syncDirectory(parent(target.toAbsolutePath()));
+    }
+
+    /** Calls fsync on a file, or on a directory and everything in it. */
+    public static void syncTree(Path tree) throws IOException {
+        for (Path path : listTree(tree)) {
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) syncDirectory(path);
             else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) sync(path);
         }
-        Files.move(stagingPath, target, StandardCopyOption.ATOMIC_MOVE);
-        syncDirectory(parent(target.toAbsolutePath()));
     }
 
     /**

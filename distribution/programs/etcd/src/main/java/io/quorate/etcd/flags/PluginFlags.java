@@ -19,7 +19,8 @@ final class PluginFlags {
                             "",
                             Support.SUPPORTED,
                             "Storage plugin for the Raft log.",
-                            ""),
+                            "A member with data keeps its plugin if the flag is omitted, and"
+                                    + " converts the data if the flag names another."),
                     ServerFlag.of(
                             "storage-state",
                             Section.STORAGE,
@@ -28,7 +29,8 @@ final class PluginFlags {
                             "",
                             Support.SUPPORTED,
                             "Storage plugin for the state store.",
-                            ""),
+                            "A member with data keeps its plugin if the flag is omitted, and"
+                                    + " converts the data if the flag names another."),
                     ServerFlag.of(
                             "storage-setting",
                             Section.STORAGE,

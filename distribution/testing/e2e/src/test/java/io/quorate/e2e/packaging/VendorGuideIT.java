@@ -78,7 +78,7 @@ class VendorGuideIT {
                         .find(),
                 output);
         assertTrue(output.contains("greeting\nstored in RocksDB\n"), output);
-        assertTrue(output.contains("was written by \\\"rocks\\\""), output);
+        assertTrue(output.contains("holds data of plugin \\\"rocks\\\""), output);
         List<String> hashes = output.lines().filter(line -> line.matches("[0-9]+, 2, -1")).toList();
         assertEquals(2, hashes.size(), output);
         assertEquals(hashes.getFirst(), hashes.getLast());

@@ -19,6 +19,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Imports a snapshot file into the state store of a new cluster, as {@code etcdutl snapshot
@@ -27,6 +29,8 @@ import java.util.TreeMap;
  */
 public final class SnapshotImporter {
     private static final byte[] SCHEDULED_COMPACTION_KEY = utf8("scheduledCompactRev");
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
+    private static final int[] NEWEST_RELEASE = {3, 7};
 
     /**
      * Metadata keys that describe the old cluster's log. They are not imported; their values are
@@ -49,12 +53,14 @@ public final class SnapshotImporter {
      *     in the file. It is marked as compacted, so that watchers of the old cluster learn that
      *     they have missed events
      * @param v2Store the v2 store if the file does not contain it, or empty to use the file's
+     * @throws StorageException.IncompatibleFormatException if a newer etcd wrote the file
      */
     public SnapshotImporter(
             BoltFile file,
             List<Member> members,
             OptionalLong bumpedRevision,
             Optional<V2Store> v2Store) {
+        requireSupportedVersion(file);
         this.file = file;
         this.members = List.copyOf(members);
         this.bumpedRevision = bumpedRevision;
@@ -109,6 +115,33 @@ public final class SnapshotImporter {
             } else if (keyspace.equals(Keyspaces.META)) importer.importMeta(installer);
             else importer.copyBucket(keyspace, installer);
         }
+    }
+
+    /**
+     * Rejects the database of an etcd release that is newer than 3.7.
+     *
+     * @throws StorageException.IncompatibleFormatException if its storage version or its cluster
+     *     version is newer
+     */
+    public static void requireSupportedVersion(BoltFile file) {
+        requireSupportedVersion(file, Keyspaces.META, "storageVersion");
+        requireSupportedVersion(file, Keyspaces.CLUSTER, "clusterVersion");
+    }
+
+    private static void requireSupportedVersion(BoltFile file, Keyspace bucket, String key) {
+        String version =
+                SnapshotStatus.readValue(file, bucket.name(), utf8(key))
+                        .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
+                        .orElse("");
+        Matcher matcher = VERSION.matcher(version);
+        if (!matcher.lookingAt()) return;
+        int[] release = {Integer.parseInt(matcher.group(1)), Integer.parseInt(matcher.group(2))};
+        if (Arrays.compare(release, NEWEST_RELEASE) <= 0) return;
+        throw new StorageException.IncompatibleFormatException(
+                ("%s holds data of etcd %s, but this release supports versions up to 3.7; use a"
+                                + " newer release, or first run \"etcdctl downgrade enable 3.7\" on"
+                                + " the etcd cluster")
+                        .formatted(file.path(), matcher.group()));
     }
 
     private static boolean isV2(Keyspace keyspace) {

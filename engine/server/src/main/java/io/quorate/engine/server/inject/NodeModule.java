@@ -18,6 +18,7 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.PeerNetwork;
 import io.quorate.engine.server.network.ServerTls;
+import io.quorate.engine.server.offline.BackendChange;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
@@ -46,6 +47,7 @@ final class NodeModule {
             MemoryBudget memory,
             MetricRegistry metrics,
             ServerLifecycle lifecycle) {
+        BackendChange.runIfNeeded(config, plugins);
         return Stores.open(
                 config.storage(),
                 directory,

@@ -34,8 +34,12 @@ final class OfflineStores implements AutoCloseable {
      * @param storage the plugin directory and the settings of all plugins
      */
     OfflineStores(ServerConfig.Storage storage) {
+        this(storage, PluginRegistry.load(storage.plugins()));
+    }
+
+    OfflineStores(ServerConfig.Storage storage, PluginRegistry plugins) {
         this.storage = storage;
-        this.plugins = PluginRegistry.load(storage.plugins());
+        this.plugins = plugins;
     }
 
     /**
@@ -52,7 +56,14 @@ final class OfflineStores implements AutoCloseable {
                                                 + " has no STAMP file to identify its storage"
                                                 + " plugin; check --data-dir, and --wal-dir if the"
                                                 + " log is stored separately"));
-        return plugins.findStoragePlugin(marker.plugin(), part);
+        try {
+            return plugins.findStoragePlugin(marker.plugin(), part);
+        } catch (ConfigException e) {
+            throw new ConfigException(
+                    "cannot read %s without the plugin that wrote it: %s"
+                            .formatted(directory, e.getMessage()),
+                    e);
+        }
     }
 
     /**

@@ -18,6 +18,7 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.state.model.Member;
@@ -131,6 +132,13 @@ public final class SnapshotRestore {
             throw new ConfigException(e.getMessage(), e);
         }
         List<Member> members = initialMembers(membership);
+        if (Files.isDirectory(request.snapshot)
+                && new MemberLayout(request.snapshot, Optional.empty()).hasQuorateData()) {
+            throw new ConfigException(
+                    ("%s is a data directory, not a snapshot; copy it with \"etcdutl backup"
+                                    + " --with-v3 --data-dir %1$s --backup-dir %s\"")
+                            .formatted(request.snapshot, request.dataDir));
+        }
         checkDirectories();
         PluginRegistry plugins = loadPlugins();
         try (var target = StagedDataDirectory.acquire(request.dataDir, request.walDir)) {

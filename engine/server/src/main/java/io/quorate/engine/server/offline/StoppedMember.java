@@ -4,6 +4,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
@@ -31,7 +32,7 @@ record StoppedMember(
     static StoppedMember open(OfflineStores stores, Path dataDir, Optional<Path> walDir)
             throws IOException {
         DataDirectory.requireQuorateFormat(dataDir);
-        Path logDir = walDir.orElseGet(() -> ServerConfig.logDir(dataDir));
+        Path logDir = new MemberLayout(dataDir, walDir).logDir();
         Path stateDir = ServerConfig.stateDir(dataDir);
         StoragePlugin logPlugin = stores.detectPlugin(logDir, Part.LOG);
         StoragePlugin statePlugin = stores.detectPlugin(stateDir, Part.STATE);

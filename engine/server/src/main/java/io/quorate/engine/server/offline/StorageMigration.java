@@ -4,6 +4,8 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberDescriptor;
+import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.HardState;
@@ -26,6 +28,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * Copies the storage of a stopped member to a new data directory that uses other plugins. The
@@ -71,7 +76,7 @@ public final class StorageMigration {
     public record Result(long records, long entries, String stateDigest, String logDigest) {}
 
     /** A digest and the number of items that it covers. */
-    private record Digest(long count, String hex) {}
+    record Digest(long count, String hex) {}
 
     /**
      * Copies the storage and verifies the copy.
@@ -87,9 +92,10 @@ public final class StorageMigration {
     }
 
     private Result run() throws IOException {
-        Path sourceLogDir = request.fromWalDir.orElseGet(() -> ServerConfig.logDir(request.from));
-        Path sourceStateDir = ServerConfig.stateDir(request.from);
         DataDirectory.requireQuorateFormat(request.from);
+        MemberLayout source = new MemberLayout(request.from, request.fromWalDir);
+        Path sourceLogDir = source.logDir();
+        Path sourceStateDir = source.stateDir();
         StoragePlugin sourceLogPlugin = stores.detectPlugin(sourceLogDir, Part.LOG);
         StoragePlugin sourceStatePlugin = stores.detectPlugin(sourceStateDir, Part.STATE);
         StoragePlugin targetLogPlugin = stores.requireDurablePlugin(request.to.log(), Part.LOG);
@@ -100,26 +106,73 @@ public final class StorageMigration {
                 RaftLog log = stores.openLog(sourceLogPlugin, sourceLogDir);
                 StateStore state = stores.openState(sourceStatePlugin, sourceStateDir)) {
             DataDirectory staged = target.begin();
-            Path targetLogDir = staged.logDir();
-            Path targetStateDir = staged.stateDir();
-            Digest logDigest;
-            Digest stateDigest;
-            try (RaftLog copy = stores.openLog(targetLogPlugin, targetLogDir)) {
-                logDigest = copyLog(log, copy);
-            }
-            try (StateStore copy = stores.openState(targetStatePlugin, targetStateDir)) {
-                stateDigest = copyState(state, copy);
-            }
-            try (RaftLog copy = stores.openLog(targetLogPlugin, targetLogDir)) {
-                requireSameDigest("log", logDigest, digest(copy));
-            }
-            try (StateStore copy = stores.openState(targetStatePlugin, targetStateDir)) {
-                copy.verify();
-                requireSameDigest("state", stateDigest, digest(copy));
+            Digest logDigest =
+                    copyAndVerify(
+                            log, () -> stores.openLog(targetLogPlugin, staged.logDir()), _ -> {});
+            Digest stateDigest =
+                    copyAndVerify(
+                            state,
+                            () -> stores.openState(targetStatePlugin, staged.stateDir()),
+                            _ -> {});
+            Optional<String> transport =
+                    MemberDescriptor.read(source).map(MemberDescriptor::transport);
+            if (transport.isPresent()) {
+                target.describe(
+                        new MemberDescriptor(
+                                request.to.log(), request.to.state(), transport.get()));
             }
             target.commit();
             return new Result(stateDigest.count, logDigest.count, stateDigest.hex, logDigest.hex);
         }
+    }
+
+    /**
+     * Copies a log, reopens the copy and compares their digests.
+     *
+     * @param target opens the copy, which is empty at first
+     * @param progress receives the number of entries copied or verified since its last call
+     */
+    static Digest copyAndVerify(RaftLog source, Supplier<RaftLog> target, LongConsumer progress) {
+        Digest digest;
+        try (RaftLog copy = target.get()) {
+            digest = copyLog(source, copy, progress);
+        }
+        try (RaftLog copy = target.get()) {
+            requireSameDigest(
+                    "log", digest, scanEntries(copy, chunk -> progress.accept(chunk.size())));
+        }
+        return digest;
+    }
+
+    /**
+     * Copies a state store, reopens the copy and compares their digests.
+     *
+     * @param target opens the copy, which is empty at first
+     * @param progress receives the number of bytes copied or verified since its last call
+     */
+    static Digest copyAndVerify(
+            StateStore source, Supplier<StateStore> target, LongConsumer progress) {
+        RecordConsumer counter =
+                (keyspace, key, value) -> progress.accept(key.length + value.length);
+        Digest digest;
+        try (StateStore copy = target.get();
+                ReadView view = source.view();
+                SnapshotInstaller installer = copy.beginInstall(view.applied())) {
+            digest =
+                    scanRecords(
+                            view,
+                            (keyspace, key, value) -> {
+                                installer.put(keyspace, key, value);
+                                counter.accept(keyspace, key, value);
+                            });
+            installer.commit();
+        }
+        try (StateStore copy = target.get();
+                ReadView view = copy.view()) {
+            copy.verify();
+            requireSameDigest("state", digest, scanRecords(view, counter));
+        }
+        return digest;
     }
 
     private static void requireSameDigest(String part, Digest expected, Digest actual) {
@@ -132,19 +185,18 @@ public final class StorageMigration {
 
     // ---- log ----
 
-    private static Digest copyLog(RaftLog from, RaftLog to) {
+    private static Digest copyLog(RaftLog from, RaftLog to, LongConsumer progress) {
         if (from.identity() != null) to.initialize(from.identity());
         if (from.baseIndex() > 0) to.reset(from.baseIndex(), from.baseTerm());
-        Hasher hasher = hashHeader(from);
-        long nextIndex = from.baseIndex() + 1;
-        while (nextIndex <= from.lastIndex()) {
-            List<LogEntry> chunk = from.read(nextIndex, from.lastIndex() + 1, CHUNK_BYTES);
-            for (LogEntry entry : chunk) hashEntry(hasher, entry);
-            await(to.append(chunk, null));
-            nextIndex += chunk.size();
-        }
+        Digest digest =
+                scanEntries(
+                        from,
+                        chunk -> {
+                            await(to.append(chunk, null));
+                            progress.accept(chunk.size());
+                        });
         await(to.append(List.of(), from.hardState()));
-        return new Digest(from.lastIndex() - from.baseIndex(), hasher.hex());
+        return digest;
     }
 
     private static void await(java.util.concurrent.CompletableFuture<Void> future) {
@@ -155,12 +207,13 @@ public final class StorageMigration {
         }
     }
 
-    private static Digest digest(RaftLog log) {
+    private static Digest scanEntries(RaftLog log, Consumer<List<LogEntry>> consumer) {
         Hasher hasher = hashHeader(log);
         long nextIndex = log.baseIndex() + 1;
         while (nextIndex <= log.lastIndex()) {
             List<LogEntry> chunk = log.read(nextIndex, log.lastIndex() + 1, CHUNK_BYTES);
             for (LogEntry entry : chunk) hashEntry(hasher, entry);
+            consumer.accept(chunk);
             nextIndex += chunk.size();
         }
         return new Digest(log.lastIndex() - log.baseIndex(), hasher.hex());
@@ -183,21 +236,6 @@ public final class StorageMigration {
     }
 
     // ---- state ----
-
-    private static Digest copyState(StateStore from, StateStore to) {
-        try (ReadView view = from.view();
-                SnapshotInstaller installer = to.beginInstall(view.applied())) {
-            Digest digest = scanRecords(view, installer::put);
-            installer.commit();
-            return digest;
-        }
-    }
-
-    private static Digest digest(StateStore store) {
-        try (ReadView view = store.view()) {
-            return scanRecords(view, (keyspace, key, value) -> {});
-        }
-    }
 
     private interface RecordConsumer {
         void accept(Keyspace keyspace, byte[] key, byte[] value);

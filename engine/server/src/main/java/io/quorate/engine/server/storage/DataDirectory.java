@@ -4,9 +4,13 @@ import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -16,16 +20,17 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The directories of a member, {@code member/log} and {@code member/state} in the data directory,
- * accessible only to their owner. Validation precedes any write, so a rejected directory is left
- * unchanged.
+ * The validated log and state directories of a member, accessible only to their owner. Validation
+ * precedes any write, so a rejected directory is left unchanged. See {@link MemberLayout}.
  */
 public final class DataDirectory {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
@@ -60,6 +65,7 @@ public final class DataDirectory {
      * @throws ConfigException if this server must not use the directory
      */
     public static DataDirectory inspect(ServerConfig config) {
+        MemberLayout layout = MemberLayout.of(config);
         Path dataDir = config.dataDir();
         requireSeparateLogDir(dataDir, config.logDir());
         Set<String> names = listNames(dataDir);
@@ -79,8 +85,11 @@ public final class DataDirectory {
                             : "v2 http proxy has already been deprecated in 3.6 (" + dataDir + ")");
         }
         rejectEtcdData(config);
+        requireSingleFormat(layout);
         boolean isNew =
-                listNames(config.logDir()).isEmpty() && listNames(config.stateDir()).isEmpty();
+                !layout.isEtcdFormat()
+                        && MemberLayout.listData(layout.logDir()).isEmpty()
+                        && MemberLayout.listData(layout.stateDir()).isEmpty();
         Map<String, Object> fields =
                 LogFields.of(
                         "data-dir", dataDir, "dir-type", hasMember ? MEMBER_DIR_NAME : "empty");
@@ -90,10 +99,10 @@ public final class DataDirectory {
                         ? "server has already been initialized"
                         : "Initialize and start etcd server",
                 fields);
-        return new DataDirectory(dataDir, config.logDir(), config.stateDir(), isNew);
+        return new DataDirectory(dataDir, layout.logDir(), layout.stateDir(), isNew);
     }
 
-    /** Returns whether both the log and the state directory are empty or absent. */
+    /** Returns whether there is no data yet, in either format. */
     public boolean isNew() {
         return isNew;
     }
@@ -151,7 +160,7 @@ public final class DataDirectory {
      * overwrite.
      */
     private static void rejectEtcdData(ServerConfig config) {
-        if (!isEtcdFormat(config.memberDir())) return;
+        if (!MemberLayout.of(config).isEtcdFormat()) return;
         String convertedDir = config.dataDir() + ".new";
         throw new ConfigException(
                 config.memberDir()
@@ -181,11 +190,18 @@ public final class DataDirectory {
     /**
      * Validates a data directory for offline tools, which have no server configuration.
      *
-     * @throws ConfigException if the directory was written by etcd or is incomplete
+     * @throws ConfigException if the directory was written by etcd or by a newer release, or is
+     *     incomplete
      */
     public static void requireQuorateFormat(Path dataDir) {
         requireComplete(dataDir);
-        if (!isEtcdFormat(dataDir.resolve(MEMBER_DIR_NAME))) return;
+        MemberLayout layout = new MemberLayout(dataDir, Optional.empty());
+        if (MemberReplacement.isPending(layout)) {
+            throw new ConfigException(
+                    "a conversion of %s is running or was interrupted; start the member to complete it"
+                            .formatted(dataDir));
+        }
+        if (!layout.isEtcdFormat()) return;
         throw new ConfigException(
                 dataDir
                         + " was written by etcd; use etcd's own tools, or convert it with"
@@ -225,15 +241,47 @@ public final class DataDirectory {
                         + " to start without its data");
     }
 
+    /** Rejects a directory in which either program may have the newer data. */
+    private static void requireSingleFormat(MemberLayout layout) {
+        if (!layout.hasQuorateData()) return;
+        if (layout.etcdSegments().isEmpty() && !hasUsedEtcdDatabase(layout)) return;
+        throw new ConfigException(
+                ("%s holds data of both Quorate and etcd. To use Quorate's data, move %s and etcd's"
+                                + " WAL files (%s/*-*.wal) elsewhere. To use etcd's, move %s, %s and the log"
+                                + " in %s elsewhere")
+                        .formatted(
+                                layout.dataDir(),
+                                layout.snapDir(),
+                                layout.walDir(),
+                                MemberDescriptor.file(layout.memberDir()),
+                                layout.stateDir(),
+                                layout.logDir()));
+    }
+
+    /** etcd creates a database without keys before {@link EtcdGuard} makes it exit. */
+    private static boolean hasUsedEtcdDatabase(MemberLayout layout) {
+        Path database = layout.snapDir().resolve("db");
+        if (database.toFile().length() == 0) return false;
+        byte[] keyBucket = Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8);
+        try (BoltFile file = BoltFile.open(database)) {
+            return file.bucketNames().stream().anyMatch(name -> Arrays.equals(name, keyBucket));
+        } catch (IOException | StorageException e) {
+            return true;
+        }
+    }
+
     /**
-     * Returns whether a member directory was written by etcd. A {@code wal} subdirectory alone is
-     * not proof, because {@code --wal-dir} may point there.
+     * Keeps etcd from starting on a directory whose stores are open, and deletes the empty database
+     * of an earlier attempt, which a backup script could mistake for the member's data.
      */
-    private static boolean isEtcdFormat(Path memberDir) {
-        Set<String> names = listNames(memberDir);
-        return names.contains("snap")
-                || !names.contains("state")
-                        && !listNamesExceptLostAndFound(memberDir.resolve("wal")).isEmpty();
+    public static void guardAgainstEtcd(MemberLayout layout) {
+        try {
+            EtcdGuard.install(layout);
+            if (!hasUsedEtcdDatabase(layout)) Files.deleteIfExists(layout.snapDir().resolve("db"));
+            MemberReplacement.deleteIfEmpty(layout.snapDir());
+        } catch (IOException e) {
+            throw StorageException.of("cannot write to " + layout.walDir(), e);
+        }
     }
 
     /** Returns the names in a directory, excluding the {@code lost+found} of a mount point. */
@@ -257,7 +305,7 @@ public final class DataDirectory {
         }
     }
 
-    private static String describeFailure(IOException failure) {
+    static String describeFailure(IOException failure) {
         return switch (failure) {
             case NoSuchFileException e -> "no such file or directory";
             case NotDirectoryException e -> "not a directory";

@@ -166,6 +166,11 @@ public final class StagedDataDirectory implements AutoCloseable {
         return directory;
     }
 
+    /** Writes the descriptor of the new directory. Otherwise, the member's first start does. */
+    public void describe(MemberDescriptor descriptor) throws IOException {
+        descriptor.write(stagingDir);
+    }
+
     private void createTokenFile(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(tokenFileName))) {
             Files.createFile(directory.resolve(tokenFileName));
@@ -175,6 +180,8 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     /** Publishes the data directory atomically and durably. Both stores must be closed. */
     public void commit() throws IOException {
+        EtcdGuard.install(stagingDir.resolve("wal"));
+        if (hasSeparateLogDir) EtcdGuard.install(logDir);
         DurableFiles.publish(stagingDir, memberDir);
         committed = true;
         // A crash may leave these three empty files behind; nothing reads them after the rename.

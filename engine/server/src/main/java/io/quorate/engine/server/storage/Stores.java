@@ -79,8 +79,7 @@ public final class Stores implements AutoCloseable {
         checkNonDurablePlugin(logPlugin, Part.LOG, directory.logDir());
         checkNonDurablePlugin(statePlugin, Part.STATE, directory.stateDir());
         boolean isNewState = lacksFormatMarker(statePlugin, directory.stateDir());
-        boolean hasState =
-                !DataDirectory.listNamesExceptLostAndFound(directory.stateDir()).isEmpty();
+        boolean hasState = !MemberLayout.listData(directory.stateDir()).isEmpty();
         if (hasState && lacksFormatMarker(logPlugin, directory.logDir())) {
             throw missingPartException(Part.LOG, directory.logDir(), directory.stateDir());
         }
@@ -214,6 +213,17 @@ public final class Stores implements AutoCloseable {
         return store != null;
     }
 
+    /**
+     * Returns whether both selected plugins persist their data.
+     *
+     * @throws ConfigException if one is not installed
+     */
+    public static boolean isDurable(ServerConfig.Storage config, PluginRegistry plugins) {
+        StoragePlugin log = plugins.findStoragePlugin(config.log(), Part.LOG);
+        StoragePlugin state = plugins.findStoragePlugin(config.state(), Part.STATE);
+        return log.provider().capabilities().durable() && state.provider().capabilities().durable();
+    }
+
     /** Divides the storage share: a quarter is for the log, and the rest for the state store. */
     public static long memoryBudgetBytes(MemoryBudget memory, Part part) {
         return memory.storageBytes() / 4 * (part == Part.LOG ? 1 : 3);
@@ -248,7 +258,7 @@ public final class Stores implements AutoCloseable {
     }
 
     /** Rejects settings for an unused plugin, which usually indicate a misspelled plugin name. */
-    private static void rejectUnusedSettings(ServerConfig.Storage config, PluginRegistry plugins) {
+    public static void rejectUnusedSettings(ServerConfig.Storage config, PluginRegistry plugins) {
         for (String name : config.settings().keySet()) {
             if (name.equals(config.log()) || name.equals(config.state())) continue;
             boolean installed =
@@ -273,7 +283,7 @@ public final class Stores implements AutoCloseable {
      */
     private static void checkNonDurablePlugin(StoragePlugin plugin, Part part, Path directory) {
         if (plugin.provider().capabilities().durable()) return;
-        if (!DataDirectory.listNames(directory).isEmpty()) {
+        if (!MemberLayout.listData(directory).isEmpty()) {
             throw new ConfigException(
                     directory
                             + " holds data"
@@ -320,7 +330,7 @@ public final class Stores implements AutoCloseable {
      * that takes long. A member's previous process is often still running when systemd or an
      * operator starts a new process.
      */
-    private static <T> T openWhenUnlocked(Path directory, Supplier<T> opener) {
+    public static <T> T openWhenUnlocked(Path directory, Supplier<T> opener) {
         long start = System.nanoTime();
         boolean warned = false;
         while (true) {

@@ -18,6 +18,7 @@ import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
+import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.state.StateMachine;
@@ -30,8 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -39,6 +42,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -215,6 +219,36 @@ class SnapshotRestoreIT {
         Exception e = assertThrows(type, () -> restore(restoreRequest(snapshot, "target", 0)));
         assertTrue(e.getMessage().contains(expectedMessage), e.getMessage());
         assertFalse(Files.exists(directory.resolve("target")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "meta, storageVersion, 3.8.0",
+        "cluster, clusterVersion, 3.10.0",
+        "meta, storageVersion, 4.0.0"
+    })
+    void snapshotOfNewerEtcdIsRejectedBeforeAnyWrite(String bucket, String key, String version)
+            throws IOException {
+        var content = new ByteArrayOutputStream();
+        BoltWriter.plan(
+                        sink -> {
+                            for (String name : List.of("cluster", "meta")) {
+                                sink.beginBucket(utf8(name).toByteArray());
+                                if (name.equals(bucket)) {
+                                    sink.put(utf8(key).toByteArray(), utf8(version).toByteArray());
+                                }
+                            }
+                        })
+                .writeTo(content);
+        content.write(BoltFile.sha256().digest(content.toByteArray()));
+        Path snapshot = Files.write(directory.resolve("snapshot.db"), content.toByteArray());
+        String message =
+                assertThrows(
+                                StorageException.IncompatibleFormatException.class,
+                                () -> restore(restoreRequest(snapshot, "restored", 0)))
+                        .getMessage();
+        assertTrue(message.contains("supports versions up to 3.7"), message);
+        assertFalse(Files.exists(directory.resolve("restored")));
     }
 
     private SnapshotRestore.Request restoreRequest(

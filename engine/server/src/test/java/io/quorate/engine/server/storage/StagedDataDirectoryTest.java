@@ -46,7 +46,8 @@ class StagedDataDirectoryTest {
             target.commit();
         }
         assertFalse(StagedDataDirectory.isIncomplete(dataDir()));
-        assertEquals(Set.of("new"), DataDirectory.listNames(wal));
+        assertEquals(Set.of("new"), MemberLayout.listData(wal));
+        assertTrue(Files.exists(dataDir().resolve("member/wal").resolve(EtcdGuard.NAME)));
         assertEquals(Set.of("new"), DataDirectory.listNames(ServerConfig.stateDir(dataDir())));
     }
 

@@ -1,0 +1,97 @@
+package io.quorate.e2e.migration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Tests what etcd, scripts and later starts find in a data directory. */
+final class DataDirectoryIT {
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    void etcdRefusesTheDirectoryAndTheMemberRestartsWithItsPlugins() throws IOException {
+        String walFlag = "--wal-dir=" + members.newDirectory("volume").resolve("wal");
+        Member first =
+                members.start(
+                        "a",
+                        Binaries.quorate(),
+                        walFlag,
+                        "--storage-state=xodus",
+                        "--transport=http2");
+        etcdctl(first, "put", "key", "value");
+        first.kill();
+        assertEtcdRefuses(first.directory(), walFlag);
+        assertEtcdRefuses(first.directory());
+
+        Member second = members.createIn(first.directory(), "a", Binaries.quorate(), walFlag);
+        second.start();
+        assertEquals("value", etcdctl(second, "get", "key", "--print-value-only"));
+        assertEquals(
+                "format=2\nstorage-log=file\nstorage-state=xodus\ntransport=http2\n",
+                Files.readString(second.dataDir().resolve("member/descriptor")));
+        assertFalse(Files.exists(second.dataDir().resolve("member/snap")));
+    }
+
+    @Test
+    @Tag("SD-33")
+    void restoredDirectoryHasMemberWalAndAcceptsItAsWalDirectory() {
+        Member source = members.start("source", Binaries.etcd37());
+        etcdctl(source, "put", "key", "value");
+        String snapshot = source.directory().resolve("snapshot.db").toString();
+        etcdctl(source, "snapshot", "save", snapshot);
+        Member member = members.create("default", Binaries.quorate());
+        String dataFlag = "--data-dir=" + member.dataDir();
+        run(Binaries.quorateEtcdutl(), "snapshot", "restore", snapshot, dataFlag);
+        assertEtcdRefuses(member.directory());
+
+        String walFlag = "--wal-dir=" + member.dataDir().resolve("member/wal");
+        member.addFlags(walFlag).start();
+        assertEquals("value", etcdctl(member, "get", "key", "--print-value-only"));
+        String url = "http://" + member.endpoint().replace("http://", "") + "/v2/keys/foo";
+        run(Path.of("curl"), "-fsS", "--noproxy", "*", "-XPUT", "-dvalue=bar", url);
+        member.stop();
+        run(Binaries.quorateEtcdctl(), "migrate", dataFlag, walFlag);
+        member.start();
+        assertEquals("bar", etcdctl(member, "get", "/foo", "--print-value-only"));
+    }
+
+    private void assertEtcdRefuses(Path directory, String... flags) {
+        for (Path executable : List.of(Binaries.etcd37(), Binaries.etcd34())) {
+            Member etcd = members.createIn(directory, "etcd", executable, flags);
+            etcd.launch();
+            assertNotEquals(0, etcd.awaitExit(), etcd::diagnostics);
+            assertTrue(etcd.log().contains("run-etcdutl-rollback"), etcd::diagnostics);
+        }
+    }
+
+    private static String etcdctl(Member member, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(arguments));
+        command.addAll(List.of("--endpoints=" + member.endpoint(), "--command-timeout=60s"));
+        return run(Binaries.etcdctl37(), command.toArray(String[]::new));
+    }
+
+    private static String run(Path executable, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(arguments));
+        command.addFirst(executable.toString());
+        Exec.Result result = Exec.run(command, Map.of(), "");
+        assertEquals(0, result.exitCode(), result::stderr);
+        return result.stdout().strip();
+    }
+}
