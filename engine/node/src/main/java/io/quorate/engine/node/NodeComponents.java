@@ -377,8 +377,7 @@ final class NodeComponents {
     }
 
     private void checkStateMemory() {
-        if (stateMemory.update(
-                applyBacklog() <= 0, state.isCompactionPending(), state.compactRevision())) {
+        if (stateMemory.update(applyBacklog() <= 0, state.isCompactionPending())) {
             var _ = proposer.raiseMemoryAlarm();
         }
         // The alarm cannot stop entries that members with more memory have already committed.
@@ -658,6 +657,6 @@ final class NodeComponents {
                 registry, "storage", memory.storageBytes(), storageBytes::getAsLong);
         MemoryMetrics.registerPools(registry, memory);
         memory.trackState(stateBytes);
-        return new StateMemoryLimit(memory.stateBytes(), stateBytes, state::retainedTombstoneBytes);
+        return new StateMemoryLimit(memory.stateBytes(), stateBytes);
     }
 }

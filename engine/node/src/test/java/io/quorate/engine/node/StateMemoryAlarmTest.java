@@ -65,12 +65,9 @@ class StateMemoryAlarmTest {
 
         await(member.node.propose(new Command.DeleteRange(bytes("\0"), bytes("\0"), false)));
         await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
+        assertTrue(member.node.state().memoryBytes() < memory.stateBytes() / 100);
         await(member.node.propose(new Command.ClearAlarm(alarm)));
         await(member.put("k", "v"));
-        for (int i = 0; i < 100; i++) await(member.put(i + "y".repeat(500), ""));
-        assertTrue(member.node.state().memoryBytes() > memory.stateBytes(), "tombstones remain");
-        await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
-        assertTrue(member.node.state().memoryBytes() < memory.stateBytes() / 2);
         assertEquals(List.of(), member.node.state().alarms());
     }
 
@@ -89,37 +86,17 @@ class StateMemoryAlarmTest {
     @Test
     void temporaryExcessRaisesAlarmOnlyIfLarge() {
         AtomicLong used = new AtomicLong();
-        StateMemoryLimit limit = new StateMemoryLimit(100, used::get, max -> 0);
+        StateMemoryLimit limit = new StateMemoryLimit(100, used::get);
         used.set(110);
-        assertFalse(limit.update(false, false, -1), "while catching up");
+        assertFalse(limit.update(false, false), "while catching up");
         used.set(120);
-        assertFalse(limit.update(true, true, -1), "while compacting");
+        assertFalse(limit.update(true, true), "while compacting");
         used.set(126);
-        assertTrue(limit.update(false, true, -1));
+        assertTrue(limit.update(false, true));
         used.set(101);
-        assertFalse(limit.update(true, false, -1), "after shrinking");
+        assertFalse(limit.update(true, false), "after shrinking");
         used.set(102);
-        assertTrue(limit.update(true, false, -1));
-    }
-
-    @Test
-    void retainedTombstonesExtendLimitUntilNextCompaction() {
-        AtomicLong used = new AtomicLong(820);
-        AtomicLong tombstones = new AtomicLong(800);
-        var limit = new StateMemoryLimit(800, used::get, max -> Math.min(max, tombstones.get()));
-        Command put = TestMember.putCommand("k", "v");
-        assertFalse(limit.admits(put));
-
-        used.set(1000);
-        assertFalse(limit.update(true, false, 5));
-        assertTrue(limit.admits(put));
-        used.set(1001);
-        assertFalse(limit.admits(put), "more than a quarter above the share");
-
-        tombstones.set(0);
-        used.set(801);
-        limit.update(true, false, 6);
-        assertFalse(limit.admits(put), "the limit is the share again");
+        assertTrue(limit.update(true, false));
     }
 
     @Test

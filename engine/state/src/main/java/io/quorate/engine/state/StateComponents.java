@@ -43,7 +43,7 @@ record StateComponents(
         MetaStore meta = new MetaStore(view);
         long compactRevision = Compactor.lastCompactRevision(meta);
         RecordCache cache = new RecordCache(options.cacheBytes());
-        IndexLoader indexLoader = IndexLoader.load(view, cache);
+        IndexLoader indexLoader = IndexLoader.load(view, cache, compactRevision);
         // Compaction may have deleted the record of the newest revision, which must not be reused.
         long revision = Math.max(indexLoader.lastRevision(), compactRevision);
         leases.load(view, indexLoader.index());
@@ -60,7 +60,7 @@ record StateComponents(
         return new StateComponents(
                 writer,
                 leases,
-                new Compactor(indexLoader.index(), meta),
+                new Compactor(indexLoader.index(), meta, indexLoader.retainedTombstoneBytes()),
                 new Membership(view),
                 new AlarmStore(view),
                 new DowngradeState(view),

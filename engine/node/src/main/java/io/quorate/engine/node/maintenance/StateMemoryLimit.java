@@ -10,7 +10,6 @@ import io.quorate.engine.state.model.Alarm;
 
 import java.util.List;
 import java.util.function.LongSupplier;
-import java.util.function.LongUnaryOperator;
 
 /**
  * Keeps the replicated state within its share of the memory budget. Like {@link BackendQuota}, it
@@ -25,38 +24,28 @@ public final class StateMemoryLimit {
 
     private final long shareBytes;
     private final LongSupplier usedBytes;
-    private final LongUnaryOperator retainedTombstoneBytes;
-
-    /** The share, plus an allowance for the tombstones that compaction cannot remove yet. */
-    private volatile long maxBytes;
 
     private volatile boolean compacting;
 
-    // Confined to the apply thread.
+    /** Confined to the apply thread. */
     private long previousBytes;
-    private long allowanceRevision = -1;
 
     /**
      * Creates the limit, and logs a warning if the state already exceeds it.
      *
      * @param shareBytes the state's share of the heap
      * @param usedBytes supplies the heap that the state retains
-     * @param retainedTombstoneBytes estimates the heap of the tombstones at the compact revision,
-     *     up to a given maximum
      */
-    public StateMemoryLimit(
-            long shareBytes, LongSupplier usedBytes, LongUnaryOperator retainedTombstoneBytes) {
+    public StateMemoryLimit(long shareBytes, LongSupplier usedBytes) {
         this.shareBytes = shareBytes;
         this.usedBytes = usedBytes;
-        this.retainedTombstoneBytes = retainedTombstoneBytes;
-        this.maxBytes = shareBytes;
         this.previousBytes = usedBytes.getAsLong();
         if (previousBytes > shareBytes) warn("state exceeds its memory share");
     }
 
     /** Returns whether a command may be proposed: the state has room, or the command needs none. */
     public boolean admits(Command command) {
-        return usedBytes.getAsLong() <= maxBytes || !mayGrowState(command);
+        return usedBytes.getAsLong() <= shareBytes || !mayGrowState(command);
     }
 
     /**
@@ -96,26 +85,16 @@ public final class StateMemoryLimit {
      * <p>The state may exceed its share by a quarter while the excess may be temporary. Otherwise a
      * member that replays its log would raise an alarm that the operator has already resolved.
      *
-     * <p>The same margin keeps the cluster recoverable. Keys that were deleted at the compact
-     * revision stay in the index until a later revision is compacted, and only a write creates one.
-     * Within the margin, they therefore do not count.
-     *
      * @param caughtUp whether all committed entries are applied
      * @param compacting whether a compaction has records left to delete
      * @return whether to raise the alarm
      */
-    public boolean update(boolean caughtUp, boolean compacting, long compactRevision) {
+    public boolean update(boolean caughtUp, boolean compacting) {
         long bytes = usedBytes.getAsLong();
-        long marginBytes = shareBytes / 4;
-        // The estimate reads from the store, so skip it while the limit is far away.
-        if (!compacting && compactRevision != allowanceRevision && bytes > shareBytes / 2) {
-            allowanceRevision = compactRevision;
-            maxBytes = shareBytes + retainedTombstoneBytes.applyAsLong(marginBytes);
-        }
         this.compacting = compacting;
         boolean grew = bytes > previousBytes;
         previousBytes = bytes;
-        return grew && bytes > (caughtUp && !compacting ? maxBytes : shareBytes + marginBytes);
+        return grew && bytes > (caughtUp && !compacting ? shareBytes : shareBytes + shareBytes / 4);
     }
 
     /** Logs the cause of the alarm, which tells it from an exceeded backend quota. */

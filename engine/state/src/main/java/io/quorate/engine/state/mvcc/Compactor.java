@@ -26,7 +26,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>After compaction to revision C, each key keeps its newest version at or before C and all later
  * versions. A tombstone before C is deleted too. A tombstone exactly at C stays until the next
- * compaction, so that a watch starting at C still sees it.
+ * compaction, so that a watch starting at C still sees it. Watches read it from the store, so it
+ * leaves the index at once. A full member could not otherwise free its memory, because a later
+ * compaction needs a later revision, and thus a write.
  *
  * <p>The scan is in revision order, which is the storage order. A scan in key order would need a
  * random read for each deleted record.
@@ -91,9 +93,12 @@ public final class Compactor {
 
     /**
      * Creates a compactor, and resumes an unfinished compaction if the meta keyspace records one.
+     *
+     * @param retainedTombstoneBytes the size of the stored tombstones at the compact revision
      */
-    public Compactor(KeyIndex index, MetaStore meta) {
+    public Compactor(KeyIndex index, MetaStore meta, long retainedTombstoneBytes) {
         this.index = index;
+        this.retainedTombstoneBytes = retainedTombstoneBytes;
         this.meta = meta;
         scheduledRevision = meta.revision(SCHEDULED_REVISION_KEY);
         finishedRevision = meta.revision(FINISHED_REVISION_KEY);
@@ -154,7 +159,7 @@ public final class Compactor {
     }
 
     /**
-     * Returns the size of the tombstones that the last compaction since startup had to keep. Only a
+     * Returns the size of the tombstones that the last compaction had to keep. Only a
      * compaction to a later revision deletes them, and so only after another write. Thread-safe.
      */
     public long retainedTombstoneBytes() {
@@ -203,10 +208,6 @@ public final class Compactor {
                 byte[] record = cursor.value();
                 scannedBytes += record.length;
                 compactRecord(revisionKey, record, batch);
-                if (RevisionKey.isTombstone(revisionKey)
-                        && RevisionKey.mainRevision(revisionKey) == targetRevision) {
-                    scanTombstoneBytes += revisionKey.length + record.length;
-                }
                 nextKey =
                         RevisionKey.of(
                                 RevisionKey.mainRevision(revisionKey),
@@ -229,11 +230,18 @@ public final class Compactor {
         if (newestAtTarget != null && isNewest) {
             long main = newestAtTarget.mainRevision;
             int sub = newestAtTarget.subRevision();
-            if (!newestAtTarget.tombstone() || main == targetRevision) {
+            if (!newestAtTarget.tombstone()) {
                 if (newestAtTarget.older() != null) index.removeBefore(key, main, sub);
                 return;
             }
             index.removeBefore(key, main, sub + 1);
+        }
+        // A scan that resumes after a restart may find no index entry for a tombstone.
+        if (RevisionKey.isTombstone(revisionKey)
+                && RevisionKey.mainRevision(revisionKey) == targetRevision
+                && (isNewest || newestAtTarget == null)) {
+            scanTombstoneBytes += revisionKey.length + record.length;
+            return;
         }
         batch.delete(Keyspaces.KEY, revisionKey);
         deletedRecords++;

@@ -12,7 +12,7 @@ import io.quorate.spi.storage.ReadView;
 /**
  * Rebuilds the key index from the stored records, which are in revision order. Records that an
  * unfinished compaction has yet to delete are indexed too, and the compaction removes them when it
- * resumes.
+ * resumes. A compacted tombstone that hides no version is not indexed; see {@link Compactor}.
  *
  * <p>Values are not read. The versions are added one by one, as they were when they were applied,
  * so loading needs no memory besides the index.
@@ -36,19 +36,31 @@ public final class IndexLoader {
 
     private final KeyIndex index;
     private long lastRevision = 1;
+    private long retainedTombstoneBytes;
 
-    private IndexLoader(Cursor cursor, RecordCache cache) {
+    private IndexLoader(Cursor cursor, RecordCache cache, long compactRevision) {
         index = new KeyIndex(cache);
         while (cursor.next()) {
             IndexEntry entry = readEntry(cursor);
-            index.put(entry.key, newest -> entry);
             lastRevision = entry.mainRevision;
+            if (entry.tombstone() && entry.mainRevision <= compactRevision) {
+                if (entry.mainRevision == compactRevision) {
+                    retainedTombstoneBytes += cursor.key().length + entry.recordBytes();
+                }
+                if (KeyIndex.get(index.root(), entry.key) == null) continue;
+            }
+            index.put(entry.key, newest -> entry);
         }
     }
 
-    public static IndexLoader load(ReadView view, RecordCache cache) {
+    /**
+     * Loads the index.
+     *
+     * @param compactRevision the latest compact revision, or -1 if there is none
+     */
+    public static IndexLoader load(ReadView view, RecordCache cache, long compactRevision) {
         try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
-            return new IndexLoader(cursor, cache);
+            return new IndexLoader(cursor, cache, compactRevision);
         }
     }
 
@@ -59,6 +71,11 @@ public final class IndexLoader {
     /** Returns the highest main revision of any record, or 1 if there are none. */
     public long lastRevision() {
         return lastRevision;
+    }
+
+    /** Returns the size of the stored tombstones at the compact revision, in bytes. */
+    public long retainedTombstoneBytes() {
+        return retainedTombstoneBytes;
     }
 
     private IndexEntry readEntry(Cursor cursor) {

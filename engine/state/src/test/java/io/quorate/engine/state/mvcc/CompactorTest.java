@@ -1,5 +1,6 @@
 package io.quorate.engine.state.mvcc;
 
+import io.quorate.engine.state.Requests;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.compact;
 import static io.quorate.engine.state.Requests.get;
@@ -100,6 +101,31 @@ class CompactorTest {
         fixture.finishCompaction();
         assertEquals(1, recordCount());
         assertEquals("b=1", fixture.content(4));
+    }
+
+    @Test
+    @Tag("T9")
+    void tombstonesAtCompactRevisionUseNeitherMemoryNorQuotaAfterCrashAtAnyStep() {
+        long emptyMemoryBytes = fixture.state.memoryBytes();
+        for (int crashStep = 0; crashStep <= 21; crashStep++) {
+            for (int i = 0; i < 5; i++) fixture.put(i + "k".repeat(100), "");
+            fixture.apply(Requests.delete("0", "9"));
+            fixture.compact(fixture.state.revision());
+            fixture.commit();
+            for (int step = 0; step < crashStep; step++) {
+                fixture.state.compactStep(1);
+                fixture.commit();
+            }
+            fixture.crash();
+            fixture.finishCompaction();
+
+            String message = "crash after step " + crashStep;
+            assertEquals(5, recordCount(), message);
+            assertEquals(emptyMemoryBytes, fixture.state.memoryBytes(), message);
+            // A tombstone has a revision key of 18 bytes and a record of 103 bytes.
+            long exemptBytes = fixture.store.sizeInUse() - fixture.state.quotaBytes();
+            assertEquals(5 * (18 + 103), exemptBytes, message);
+        }
     }
 
     @Test
