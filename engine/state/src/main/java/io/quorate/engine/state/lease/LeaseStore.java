@@ -84,9 +84,13 @@ public final class LeaseStore {
         return exists(id) ? new AttachedKeys(root, id) : List.of();
     }
 
-    /** Returns an upper bound on the heap used by the leases and the reverse index, in bytes. */
+    /**
+     * Returns an upper bound on the heap used by the leases and the reverse index, in bytes. The
+     * index counts twice: one command can copy all its leaves while the old root is still
+     * published.
+     */
     public long memoryBytes() {
-        return (long) LEASE_BYTES * leasesById.size() + publishedAttachments.heapBytes();
+        return (long) LEASE_BYTES * leasesById.size() + 2 * publishedAttachments.heapBytes();
     }
 
     /** Creates a lease. The proposer has already enforced the minimum TTL. */
