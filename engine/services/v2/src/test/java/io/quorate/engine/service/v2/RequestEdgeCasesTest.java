@@ -42,8 +42,26 @@ class RequestEdgeCasesTest {
     @Tag("V2-56")
     void oversizedValueAndFormAreRejected() {
         assertEquals(201, putValueOfSize(1 << 20).head.status());
-        assertTrue(putValueOfSize(3 << 20).body().contains("etcdserver: request is too large"));
+        // The first size is rejected when it is proposed, and the second before it is parsed.
+        for (int size : new int[] {member.node.maxRequestBytes(), 3 << 20}) {
+            TestMember.RecordedResponse response = putValueOfSize(size);
+            assertEquals(413, response.head.status());
+            assertTrue(response.body().contains("etcdserver: request is too large"));
+        }
         assertTrue(putValueOfSize(10 << 20).body().contains("http: POST too large"));
+    }
+
+    @Test
+    void accountThatWouldExceedSizeLimitIsRejected() {
+        String request = "PUT /v2/auth/roles/r {\"role\":\"r\",\"%s\":{\"kv\":{\"read\":[\"/%s\"]}}}";
+        String half = "k".repeat(32 << 10);
+
+        assertEquals(413, member.send(request.formatted("permissions", half + half)).head.status());
+        assertEquals(201, member.send(request.formatted("permissions", half)).head.status());
+        TestMember.RecordedResponse response = member.send(request.formatted("grant", half + "2"));
+
+        assertEquals(413, response.head.status());
+        assertTrue(response.body().contains("limited to 65536 characters"), response::body);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v2.auth;
 
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.state.StateMachine;
@@ -247,8 +248,9 @@ public final class AccountStore {
     }
 
     private void create(String path, String value, String errorMessage, Caller caller) {
-        createDirectories(caller);
         String storedJson = AccountJson.markIfV3Auth(caller, value);
+        requireWithinSizeLimit(storedJson);
+        createDirectories(caller);
         V2Result result = member.propose(newCreateCommand(path, storedJson, false), caller);
         if (result instanceof Rejection) {
             throw authError(409, errorMessage);
@@ -323,13 +325,16 @@ public final class AccountStore {
                                 + " delete it and create it again");
             }
             T updatedAccount = change.apply(currentNode.value());
+            String storedJson = AccountJson.markIfV3Auth(caller, serializer.apply(updatedAccount));
+            if (storedJson.length() > currentNode.value().length()) {
+                requireWithinSizeLimit(storedJson);
+            }
             V2Result result =
                     member.propose(
                             new V2Command.CompareAndSwap(
                                     path,
                                     new Precondition("", currentNode.modifiedIndex()),
-                                    AccountJson.markIfV3Auth(
-                                            caller, serializer.apply(updatedAccount)),
+                                    storedJson,
                                     0,
                                     false,
                                     member.epochNanos()),
@@ -384,6 +389,14 @@ public final class AccountStore {
     private void setEnabled(String value, Caller caller) {
         member.propose(
                 new V2Command.Update(ENABLED_KEY, value, 0, false, member.epochNanos()), caller);
+    }
+
+    private static void requireWithinSizeLimit(String storedJson) {
+        if (storedJson.length() <= JsonResponses.MAX_ACCOUNT_CHARS) return;
+        throw authError(
+                413,
+                "a user or role is limited to %d characters of JSON, but this one has %d; use prefix patterns or several roles"
+                        .formatted(JsonResponses.MAX_ACCOUNT_CHARS, storedJson.length()));
     }
 
     private static void requireValidName(String name) {

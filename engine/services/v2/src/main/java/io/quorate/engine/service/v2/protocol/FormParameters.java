@@ -3,7 +3,6 @@ package io.quorate.engine.service.v2.protocol;
 import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.RawRequest;
-import io.quorate.engine.state.model.EtcdError;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -98,8 +97,7 @@ public final class FormParameters {
         long decodedBytes = 0;
         for (byte b : request.body()) decodedBytes += b == '%' ? -1 : 1;
         if (request.isBodyTooLarge() || decodedBytes - FORM_OVERHEAD_BYTES > maxRequestBytes) {
-            throw KeyException.ofRequestError(
-                    RequestError.RAFT, EtcdError.REQUEST_TOO_LARGE.message());
+            throw KeyException.tooLarge();
         }
         return new String(request.body(), StandardCharsets.ISO_8859_1);
     }

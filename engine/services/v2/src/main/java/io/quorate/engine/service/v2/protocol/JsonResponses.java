@@ -20,9 +20,19 @@ import java.util.function.Function;
  */
 public final class JsonResponses {
     /** A list of short strings grows most when it is parsed. */
-    public static final BufferedBody.Limit BODY_LIMIT = new BufferedBody.Limit(1 << 20, 16);
+    private static final int PARSED_SIZE_FACTOR = 16;
 
-    /** A large account is parsed as a whole, so only a few may be sent at a time. */
+    public static final BufferedBody.Limit BODY_LIMIT =
+            new BufferedBody.Limit(1 << 20, PARSED_SIZE_FACTOR);
+
+    /** The limit on the stored JSON of a user or role. It is parsed as a whole. */
+    public static final int MAX_ACCOUNT_CHARS = 64 << 10;
+
+    /** A large response holds one parsed user and one parsed role at a time. */
+    private static final long LARGE_RESPONSE_BYTES =
+            2L * PARSED_SIZE_FACTOR * MAX_ACCOUNT_CHARS + LargeBody.BUFFER_BYTES;
+
+    /** Accounts that etcd has written may exceed the limit, so only a few are sent at a time. */
     private static final int MAX_LARGE_RESPONSES = 3;
 
     private final LocalMember member;
@@ -58,9 +68,9 @@ public final class JsonResponses {
         if (small.isPresent()) return jsonLine(200, small.get());
         if (RawRequest.of(request).head().method().equals("HEAD")) return json(200, "");
         MemoryPool pool = member.node().memory().responses();
+        long bytes = Math.max(LARGE_RESPONSE_BYTES, pool.capacityBytes() / MAX_LARGE_RESPONSES);
         LargeBody body =
-                LargeBody.reserve(pool, pool.capacityBytes() / MAX_LARGE_RESPONSES)
-                        .withContent(out -> writeChunks(content, out), () -> {});
+                LargeBody.reserve(pool, bytes).withContent(out -> writeChunks(content, out), () -> {});
         return builder(200).type(MediaType.APPLICATION_JSON_TYPE).entity(body).build();
     }
 

@@ -44,6 +44,16 @@ public final class KeyException extends RuntimeException {
                 429);
     }
 
+    /** Returns the error for a request above {@code --max-request-bytes}, which etcd accepts. */
+    static KeyException tooLarge() {
+        return new KeyException(
+                RequestError.INVALID_FORM.code,
+                RequestError.INVALID_FORM.message,
+                EtcdError.REQUEST_TOO_LARGE.message(),
+                0,
+                413);
+    }
+
     public static KeyException of(Rejection rejection) {
         V2StoreError error = rejection.error();
         String cause = rejection.cause();

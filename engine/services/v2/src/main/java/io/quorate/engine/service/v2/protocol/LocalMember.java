@@ -103,13 +103,14 @@ public final class LocalMember {
             return future.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof EtcdException etcdException) {
-                if (etcdException.error() == EtcdError.OVERLOADED) throw KeyException.overloaded();
-                RequestError error =
-                        switch (etcdException.error()) {
-                            case PATH_TOO_LONG, UNPAIRED_SURROGATE -> RequestError.INVALID_FORM;
-                            default -> RequestError.RAFT;
-                        };
-                throw KeyException.ofRequestError(error, etcdException.error().message());
+                EtcdError error = etcdException.error();
+                throw switch (error) {
+                    case OVERLOADED -> KeyException.overloaded();
+                    case REQUEST_TOO_LARGE -> KeyException.tooLarge();
+                    case PATH_TOO_LONG, UNPAIRED_SURROGATE ->
+                            KeyException.ofRequestError(RequestError.INVALID_FORM, error.message());
+                    default -> KeyException.ofRequestError(RequestError.RAFT, error.message());
+                };
             }
             throw e;
         }

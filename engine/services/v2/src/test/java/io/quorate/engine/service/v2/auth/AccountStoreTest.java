@@ -1,5 +1,8 @@
 package io.quorate.engine.service.v2.auth;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
+import io.quorate.engine.v2store.V2Command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -60,6 +63,26 @@ final class AccountStoreTest {
                         "guest",
                         role -> pause.getAsBoolean() ? role : V2Role.GUEST,
                         Caller.ANONYMOUS));
+    }
+
+    @Test
+    void accountAboveSizeLimitCanShrinkButNotGrow() {
+        String json = AccountJson.toJson(roleWithPatterns(20_000));
+        new LocalMember(member.node, InstantSource.system())
+                .propose(
+                        new V2Command.Set("/2/roles/big", json, false, 0, false, 1),
+                        Caller.ANONYMOUS);
+
+        accounts.updateRole("big", role -> roleWithPatterns(19_999), Caller.ANONYMOUS);
+
+        assertThrows(
+                HttpStatusException.class,
+                () -> accounts.updateRole("big", role -> roleWithPatterns(20_000), Caller.ANONYMOUS));
+        assertEquals(19_999, accounts.role("big").orElseThrow().read().size());
+    }
+
+    private static V2Role roleWithPatterns(int count) {
+        return new V2Role("big", Collections.nCopies(count, "/key"), List.of());
     }
 
     @Test
