@@ -51,7 +51,7 @@ import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.ReadIndexQueue;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.runtime.NodeRuntime;
-import io.quorate.engine.node.runtime.RequestLimit;
+import io.quorate.engine.node.runtime.PendingRequestLimit;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -121,8 +121,8 @@ final class NodeComponents {
     final ShutdownCoordinator shutdown;
     final DiskSpaceMonitor diskMonitor;
     final RaftInbox inbox;
-    final RequestLimit readLimit;
-    final RequestLimit renewalLimit;
+    final PendingRequestLimit readLimit;
+    final PendingRequestLimit renewalLimit;
     final Proposer proposer;
     final MaintenanceOperations maintenance;
     final MemberPublisher publisher;
@@ -206,8 +206,8 @@ final class NodeComponents {
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
         var inboundThrottle =
                 new InboundThrottle(memory.logBuffer(), config.electionTimeout().dividedBy(4));
-        this.readLimit = new RequestLimit(memory.reads());
-        this.renewalLimit = new RequestLimit(memory.renewals());
+        this.readLimit = new PendingRequestLimit(memory.reads());
+        this.renewalLimit = new PendingRequestLimit(memory.renewals());
         this.inbox =
                 new RaftInbox(
                         raftMailbox,

@@ -50,7 +50,7 @@ final class NodeTree {
         return hash;
     }
 
-    /** Returns the size of all nodes; see {@link HeapSize#ofTreeNode}. */
+    /** Returns the size of all nodes; see {@link V2SizeEstimator#ofTreeNode}. */
     long memoryBytes() {
         return addedBytes - removedBytes;
     }
@@ -161,7 +161,7 @@ final class NodeTree {
         byte[] key = V2RecordCodec.key(path);
         byte[] record = V2RecordCodec.encode(path, node);
         hash += V2RecordCodec.hash(key, record);
-        addedBytes += HeapSize.ofTreeNode(path, node, key);
+        addedBytes += V2SizeEstimator.ofTreeNode(path, node, key);
         if (node.expires() != 0) {
             expiries.add(new Expiry(node.expires(), path));
         }
@@ -171,7 +171,7 @@ final class NodeTree {
     private void unregister(String path, V2Node node) {
         byte[] key = V2RecordCodec.key(path);
         hash -= V2RecordCodec.hash(key, V2RecordCodec.encode(path, node));
-        removedBytes += HeapSize.ofTreeNode(path, node, key);
+        removedBytes += V2SizeEstimator.ofTreeNode(path, node, key);
         if (node.expires() != 0) {
             expiries.remove(new Expiry(node.expires(), path));
         }
@@ -179,7 +179,7 @@ final class NodeTree {
 
     /**
      * Visits all nodes in the order of their record keys. The temporary index shares names and
-     * values with the tree, and fits in the room that {@link HeapSize#ofTreeNode} reserves for
+     * values with the tree, and fits in the room that {@link V2SizeEstimator#ofTreeNode} reserves for
      * deleting the nodes.
      */
     void walkInKeyOrder(BiConsumer<String, V2Node> visitor) {

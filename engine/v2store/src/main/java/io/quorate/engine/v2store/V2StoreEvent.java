@@ -58,6 +58,6 @@ public record V2StoreEvent(
 
     /** Returns the heap that this event retains, in bytes. Linear in the size of its values. */
     public long memoryBytes() {
-        return HeapSize.of(this);
+        return V2SizeEstimator.of(this);
     }
 }

@@ -58,7 +58,7 @@ public final class ClientSocket implements HelidonSocket {
     private final AtomicLong bytesRead = new AtomicLong();
     private final AtomicLong bytesWritten = new AtomicLong();
     private volatile boolean writing;
-    private volatile @Nullable TlsLayer tls;
+    private volatile @Nullable SslEngineDriver tls;
     private volatile LongSupplier heldInputBytes = () -> 0;
 
     // Confined to the reader thread.
@@ -84,7 +84,7 @@ public final class ClientSocket implements HelidonSocket {
      * @param essential whether the buffers may use the server's reserve
      */
     public void startTls(SSLEngine engine, ServerMemory memory, boolean essential) {
-        tls = new TlsLayer(this, engine, memory, essential);
+        tls = new SslEngineDriver(this, engine, memory, essential);
     }
 
     /** Makes the next read return the given bytes. */
@@ -100,7 +100,7 @@ public final class ClientSocket implements HelidonSocket {
             unreadBytes = null;
             return bytes;
         }
-        TlsLayer tlsLayer = tls;
+        SslEngineDriver tlsLayer = tls;
         try {
             return tlsLayer == null ? readFromChannel() : tlsLayer.read();
         } catch (IOException e) {
@@ -143,7 +143,7 @@ public final class ClientSocket implements HelidonSocket {
 
     /** Writes all the given bytes. */
     public void write(byte[] bytes, int offset, int length) throws IOException {
-        TlsLayer tlsLayer = tls;
+        SslEngineDriver tlsLayer = tls;
         if (tlsLayer == null) {
             writeToChannel(bytes, offset, length);
         } else {
@@ -179,7 +179,7 @@ public final class ClientSocket implements HelidonSocket {
      * unit that is buffered. Called once per {@link StallDetector#CHECK_INTERVAL}.
      */
     public boolean checkStalled(boolean contended) {
-        TlsLayer tlsLayer = tls;
+        SslEngineDriver tlsLayer = tls;
         long heldBytes = heldInputBytes.getAsLong() + (tlsLayer == null ? 0 : tlsLayer.heldBytes());
         return readStall.check(heldBytes, bytesRead.get(), contended)
                 || writeStall.check(writing ? 1 : 0, bytesWritten.get(), contended);
@@ -188,7 +188,7 @@ public final class ClientSocket implements HelidonSocket {
     /** Sends a TLS alert unless a write is in progress, and closes the socket. Idempotent. */
     @Override
     public void close() {
-        TlsLayer tlsLayer = tls;
+        SslEngineDriver tlsLayer = tls;
         try {
             if (tlsLayer != null) tlsLayer.sendCloseAlert();
             channel.shutdownOutput();
@@ -201,7 +201,7 @@ public final class ClientSocket implements HelidonSocket {
 
     /** Closes the socket without writing to it, and unblocks its threads. Idempotent. */
     public void abort() {
-        TlsLayer tlsLayer = tls;
+        SslEngineDriver tlsLayer = tls;
         if (tlsLayer != null) tlsLayer.releaseMemory();
         try {
             channel.close();
@@ -233,18 +233,18 @@ public final class ClientSocket implements HelidonSocket {
     /** Returns the protocol that ALPN negotiated, or an empty string. */
     @Override
     public String protocol() {
-        TlsLayer tlsLayer = tls;
+        SslEngineDriver tlsLayer = tls;
         return tlsLayer == null ? "" : tlsLayer.applicationProtocol();
     }
 
     @Override
     public PeerInfo remotePeer() {
-        return new Peer(remoteAddress, () -> Optional.ofNullable(tls).map(TlsLayer::peerChain));
+        return new Peer(remoteAddress, () -> Optional.ofNullable(tls).map(SslEngineDriver::peerChain));
     }
 
     @Override
     public PeerInfo localPeer() {
-        return new Peer(localAddress, () -> Optional.ofNullable(tls).map(TlsLayer::localChain));
+        return new Peer(localAddress, () -> Optional.ofNullable(tls).map(SslEngineDriver::localChain));
     }
 
     @Override

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Estimates heap usage on a 64-bit JVM with compressed references. The estimates depend only on the
  * data, so all members agree on them.
  */
-final class HeapSize {
+final class V2SizeEstimator {
 
     private static final int STRING_OVERHEAD = 44;
     private static final int NODE_OVERHEAD = 40;
@@ -20,7 +20,7 @@ final class HeapSize {
     /** G1 gives an array of half this size or more its own regions. */
     private static final int REGION_BYTES = 1 << 20;
 
-    private HeapSize() {}
+    private V2SizeEstimator() {}
 
     /**
      * Returns the size of a node in the tree, without its descendants. It includes room for the

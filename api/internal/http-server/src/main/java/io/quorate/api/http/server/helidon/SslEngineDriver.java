@@ -28,7 +28,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
  * incomplete record. That record and the state of the handshake are charged to the server's memory.
  * One thread may read while another writes.
  */
-final class TlsLayer {
+final class SslEngineDriver {
     private static final byte[] EMPTY = {};
 
     /** The heap of a handshake beyond what grows with the client's messages. */
@@ -58,7 +58,7 @@ final class TlsLayer {
     private long handshakeBytesRead;
     private long certificateBytes = -1;
 
-    TlsLayer(ClientSocket socket, SSLEngine engine, ServerMemory memory, boolean essential) {
+    SslEngineDriver(ClientSocket socket, SSLEngine engine, ServerMemory memory, boolean essential) {
         this.socket = socket;
         this.engine = engine;
         this.memory = memory;

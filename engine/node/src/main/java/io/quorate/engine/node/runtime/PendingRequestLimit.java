@@ -10,13 +10,13 @@ import java.util.function.Supplier;
  * Limits the number of small asynchronous requests in progress. They outlive a canceled RPC until
  * they time out, so the limits of the client transports do not cover them. Thread-safe.
  */
-public final class RequestLimit {
+public final class PendingRequestLimit {
 
     private static final int REQUEST_BYTES = 128;
 
     private final MemoryPool pool;
 
-    public RequestLimit(MemoryPool pool) {
+    public PendingRequestLimit(MemoryPool pool) {
         this.pool = pool;
     }
 
