@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -58,13 +57,6 @@ public final class Http2Writer {
 
     static final int MAX_BUFFER_BYTES = 64 << 10;
     static final int MAX_CONTROL_BYTES = 1 << 20;
-    private static final byte[] EMPTY = {};
-
-    /**
-     * The room that the write buffer leaves for further frames, such as trailers, when it grows.
-     */
-    private static final int BUFFER_SLACK_BYTES = 256;
-
     private static final int DEFAULT_HEADER_TABLE_BYTES = 4096;
 
     /** A dynamic table size update to zero (RFC 7541 §6.3). */
@@ -89,9 +81,7 @@ public final class Http2Writer {
 
     private final AtomicInteger activeTasks = new AtomicInteger();
 
-    private byte[] buffer = EMPTY;
-    private byte[] spareBuffer = EMPTY;
-    private int length;
+    private final WriteBuffer buffer = new WriteBuffer(this::updateCharge);
     private int controlBytes;
     private boolean writing;
     private boolean closed;
@@ -235,8 +225,7 @@ public final class Http2Writer {
             stream.released = true;
             openStreamCount--;
             if (!closed && (reset || !endStreamSent)) {
-                byte[] frame = Http2Frames.resetStream(stream.id, code);
-                put(frame, 0, frame.length);
+                buffer.put(Http2Frames.resetStream(stream.id, code));
             }
             openPendingStreams();
         } finally {
@@ -503,7 +492,7 @@ public final class Http2Writer {
                 throw new Http2ConnectionException(
                         Http2ErrorCode.ENHANCE_YOUR_CALM, "too many control frames");
             }
-            put(frame, 0, frame.length);
+            buffer.put(frame);
         } finally {
             lock.unlock();
         }
@@ -514,7 +503,7 @@ public final class Http2Writer {
         lock.lock();
         try {
             if (!closed) {
-                put(frame, 0, frame.length);
+                buffer.put(frame);
             }
         } finally {
             lock.unlock();
@@ -532,8 +521,7 @@ public final class Http2Writer {
                 return false;
             }
             if (!closed) {
-                byte[] frame = Http2Frames.resetStream(stream.id, code);
-                put(frame, 0, frame.length);
+                buffer.put(Http2Frames.resetStream(stream.id, code));
             }
             return true;
         } finally {
@@ -771,7 +759,7 @@ public final class Http2Writer {
     public void flush() {
         lock.lock();
         try {
-            if (writing || closed || length == 0) {
+            if (writing || closed || buffer.length() == 0) {
                 return;
             }
             writing = true;
@@ -809,7 +797,7 @@ public final class Http2Writer {
     public void flushAsync() {
         lock.lock();
         try {
-            if (writing || closed || length == 0 && !closeWhenDrained) {
+            if (writing || closed || buffer.length() == 0 && !closeWhenDrained) {
                 return;
             }
             writing = true;
@@ -840,7 +828,7 @@ public final class Http2Writer {
             }
             readyStreams.clear();
             blockedOnConnectionWindow.clear();
-            length = 0;
+            buffer.clear();
             charge.close();
         } finally {
             lock.unlock();
@@ -854,9 +842,9 @@ public final class Http2Writer {
             lock.lock();
             try {
                 fillBuffer();
-                if (length == 0 || closed) {
+                if (buffer.length() == 0 || closed) {
                     writing = false;
-                    releaseBuffers();
+                    buffer.release();
                     if (!closeWhenDrained || !readyStreams.isEmpty() && !closed) {
                         return;
                     }
@@ -866,11 +854,8 @@ public final class Http2Writer {
                     executor.execute(() -> drain(Integer.MAX_VALUE));
                     return;
                 }
-                filledBuffer = buffer;
-                count = length;
-                buffer = spareBuffer;
-                spareBuffer = filledBuffer;
-                length = 0;
+                count = buffer.length();
+                filledBuffer = buffer.swap();
                 controlBytes = 0;
             } finally {
                 lock.unlock();
@@ -901,15 +886,8 @@ public final class Http2Writer {
         }
     }
 
-    private void releaseBuffers() {
-        buffer = EMPTY;
-        spareBuffer = EMPTY;
-        length = 0;
-        updateCharge();
-    }
-
     private void updateCharge() {
-        charge.forceResize(pendingBytes + buffer.length + spareBuffer.length);
+        charge.forceResize(pendingBytes + buffer.capacityBytes());
     }
 
     private void scheduleIfSendable(OutboundStream stream) {
@@ -924,7 +902,7 @@ public final class Http2Writer {
      * stream.
      */
     private void fillBuffer() {
-        while (length < MAX_BUFFER_BYTES) {
+        while (buffer.length() < MAX_BUFFER_BYTES) {
             OutboundStream stream =
                     connectionWindow > 0 && !blockedOnConnectionWindow.isEmpty()
                             ? blockedOnConnectionWindow.poll()
@@ -945,15 +923,7 @@ public final class Http2Writer {
                 putTrailers(stream);
             }
             if (stream.pendingBytes == 0 && stream.endAfterMessages && !stream.ended) {
-                ensureCapacity(Http2Frames.HEADER_BYTES);
-                Http2Frames.putHeader(
-                        buffer,
-                        length,
-                        0,
-                        Http2Frames.DATA,
-                        Http2Frames.FLAG_END_STREAM,
-                        stream.id);
-                length += Http2Frames.HEADER_BYTES;
+                buffer.putData(stream, 0, true);
                 onEndStreamSent(stream);
             }
             if (stream.ended || !stream.isSendable()) {
@@ -975,29 +945,9 @@ public final class Http2Writer {
                                 Math.min(stream.sendWindow, connectionWindow));
         stream.sendWindow -= count;
         connectionWindow -= count;
-        ensureCapacity(Http2Frames.HEADER_BYTES + count);
         boolean endStream = stream.endAfterMessages && count == stream.pendingBytes;
-        Http2Frames.putHeader(
-                buffer,
-                length,
-                count,
-                Http2Frames.DATA,
-                endStream ? Http2Frames.FLAG_END_STREAM : 0,
-                stream.id);
-        length += Http2Frames.HEADER_BYTES;
+        buffer.putData(stream, count, endStream);
         streamFramesSent = true;
-        for (int remaining = count; remaining > 0; ) {
-            byte[] message = stream.messages.peek();
-            int chunkBytes = Math.min(remaining, message.length - stream.firstMessageOffset);
-            System.arraycopy(message, stream.firstMessageOffset, buffer, length, chunkBytes);
-            length += chunkBytes;
-            remaining -= chunkBytes;
-            stream.firstMessageOffset += chunkBytes;
-            if (stream.firstMessageOffset == message.length) {
-                stream.messages.poll();
-                stream.firstMessageOffset = 0;
-            }
-        }
         stream.pendingBytes -= count;
         stream.sentBytes += count;
         subtractPendingBytes(count);
@@ -1047,48 +997,11 @@ public final class Http2Writer {
 
     /** Asks the client to stop sending, because the response is complete (RFC 9113 §8.1). */
     private void putResetNoError(OutboundStream stream) {
-        byte[] resetFrame = Http2Frames.resetStream(stream.id, Http2ErrorCode.NO_ERROR);
-        put(resetFrame, 0, resetFrame.length);
+        buffer.put(Http2Frames.resetStream(stream.id, Http2ErrorCode.NO_ERROR));
     }
 
     private void putHeaderBlock(int streamId, byte[] headerBlock, boolean endStream) {
-        byte[] block = withTableSizeUpdate(headerBlock);
         streamFramesSent = true;
-        int position = 0;
-        int type = Http2Frames.HEADERS;
-        int flags = endStream ? Http2Frames.FLAG_END_STREAM : 0;
-        do {
-            int count = Math.min(block.length - position, maxFrameBytes);
-            boolean last = position + count == block.length;
-            ensureCapacity(Http2Frames.HEADER_BYTES + count);
-            Http2Frames.putHeader(
-                    buffer,
-                    length,
-                    count,
-                    type,
-                    flags | (last ? Http2Frames.FLAG_END_HEADERS : 0),
-                    streamId);
-            System.arraycopy(block, position, buffer, length + Http2Frames.HEADER_BYTES, count);
-            length += Http2Frames.HEADER_BYTES + count;
-            position += count;
-            type = Http2Frames.CONTINUATION;
-            flags = 0;
-        } while (position < block.length);
-    }
-
-    private void put(byte[] bytes, int offset, int count) {
-        ensureCapacity(count);
-        System.arraycopy(bytes, offset, buffer, length, count);
-        length += count;
-    }
-
-    private void ensureCapacity(int count) {
-        if (buffer.length < length + count) {
-            buffer =
-                    Arrays.copyOf(
-                            buffer,
-                            Math.max(buffer.length * 2, length + count + BUFFER_SLACK_BYTES));
-            updateCharge();
-        }
+        buffer.putHeaderBlock(streamId, withTableSizeUpdate(headerBlock), endStream, maxFrameBytes);
     }
 }

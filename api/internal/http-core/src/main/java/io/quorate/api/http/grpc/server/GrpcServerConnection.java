@@ -4,15 +4,9 @@ import static io.quorate.api.http.http2.frame.Http2FrameValidator.PRIORITY_BYTES
 import static io.quorate.api.http.http2.frame.Http2FrameValidator.protocolError;
 
 import io.grpc.Attributes;
-import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.Metadata;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HttpHandler;
-import io.quorate.api.http.HttpRequest;
-import io.quorate.api.http.grpc.GrpcHeaders;
 import io.quorate.api.http.grpc.MessageDeframer;
 import io.quorate.api.http.grpc.ReassemblyBudget;
 import io.quorate.api.http.hpack.HpackDecoder;
@@ -31,22 +25,17 @@ import io.quorate.api.http.http2.frame.Http2FrameReader;
 import io.quorate.api.http.http2.frame.Http2FrameValidator;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.BufferCharge;
-import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -75,12 +64,6 @@ public final class GrpcServerConnection {
     static final Status OVERLOADED =
             Status.RESOURCE_EXHAUSTED.withDescription(ServerMemory.OVERLOAD_MESSAGE);
 
-    // The heap of a stream without its headers. A handler that takes a stream of requests has no
-    // thread while it is idle; the others may be blocked on one.
-    private static final int STREAMING_CALL_BYTES = 1 << 10;
-    private static final int UNARY_CALL_BYTES = 8 << 10;
-    private static final int PLAIN_REQUEST_BYTES = 10 << 10;
-
     private static final int HEADER_TABLE_BYTES = 4096;
     private static final long KEEPALIVE_PING_PAYLOAD = 0x716b_6565_7061_6c76L;
     private static final long DRAIN_PING_PAYLOAD = 0x7164_7261_696e_696eL;
@@ -101,7 +84,6 @@ public final class GrpcServerConnection {
     private final GrpcServerSettings settings;
     private final ByteSink sink;
     private final Attributes attributes;
-    private final HttpHandler httpHandler;
     private final Http2Writer writer;
     private final Http2FrameReader frameReader;
     private final HpackDecoder hpackDecoder;
@@ -110,9 +92,9 @@ public final class GrpcServerConnection {
     private final KeepAliveEnforcer keepAliveEnforcer;
     private final FloodGuard resetGuard;
     private final FloodGuard controlFrameGuard;
+    private final StreamOpener streamOpener;
     private final BufferCharge partialInputCharge;
     private final BufferCharge headerTableCharge;
-    private final AtomicInteger essentialRequests = new AtomicInteger();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong streamCostBytes = new AtomicLong();
     private final RecentStreams recentStreams = new RecentStreams();
@@ -157,18 +139,12 @@ public final class GrpcServerConnection {
     private volatile int partialInputBytes;
     private boolean settingsSeen;
 
-    /**
-     * Whether the client has sent a plain HTTP request. Browsers do not follow gRPC's ping policy.
-     */
-    private boolean plainHttpSeen;
-
     GrpcServerConnection(
             GrpcServer server, ByteSink sink, Attributes attributes, HttpHandler httpHandler) {
         this.server = server;
         this.settings = server.settings();
         this.sink = sink;
         this.attributes = attributes;
-        this.httpHandler = httpHandler;
         this.writer =
                 new Http2Writer(
                         sink,
@@ -194,6 +170,7 @@ public final class GrpcServerConnection {
         this.controlFrameGuard =
                 new FloodGuard(
                         "control frames", settings.maxControlFrames(), floodIntervalNanos, ticker);
+        this.streamOpener = new StreamOpener(this, httpHandler, resetGuard);
         this.partialInputCharge = new BufferCharge(settings.memory());
         this.headerTableCharge = new BufferCharge(settings.memory());
         this.lastReadNanos = ticker.nanoTime();
@@ -378,7 +355,7 @@ public final class GrpcServerConnection {
         lastStreamId = streamId;
         recentStreams.recordOpened(streamId);
         if (endStream) recentStreams.recordEnded(streamId);
-        onRequest(streamId, endStream, headers);
+        streamOpener.onRequest(streamId, endStream, headers);
     }
 
     private void onTrailers(int streamId, boolean endStream, ReceivedHeaders trailers)
@@ -407,81 +384,11 @@ public final class GrpcServerConnection {
         }
     }
 
-    private void onRequest(int streamId, boolean endStream, ReceivedHeaders headers)
-            throws Http2ConnectionException {
-        if (headers.isTooLarge()) {
-            sendImmediateResponse(
-                    streamId,
-                    endStream,
-                    GrpcHeaders.httpError(
-                            431,
-                            Status.INTERNAL.withDescription(
-                                    "header list larger than "
-                                            + settings.maxHeaderListBytes()
-                                            + " bytes")));
-        } else if (headers.isMalformedRequest() || !headers.acceptContent(0, endStream)) {
-            resetGuard.recordEvent();
-            writer.queueControlFrame(
-                    Http2Frames.resetStream(streamId, Http2ErrorCode.PROTOCOL_ERROR));
-        } else if (!headers.hasGrpcContentType()) {
-            openHttpStream(streamId, endStream, headers);
-        } else if (!headers.method().equals("POST")) {
-            sendImmediateResponse(
-                    streamId,
-                    endStream,
-                    GrpcHeaders.httpError(
-                            405,
-                            Status.INTERNAL.withDescription(
-                                    "invalid gRPC request method \""
-                                            + truncate(headers.method())
-                                            + '"')));
-        } else {
-            openGrpcStream(streamId, endStream, headers);
-        }
-    }
-
-    /** Handles a request that is not gRPC. */
-    private void openHttpStream(int streamId, boolean endStream, ReceivedHeaders headers)
-            throws Http2ConnectionException {
-        HttpRequest request =
-                new HttpRequest(
-                        headers.method(), headers.path(), headers.fieldsWithHost(), attributes);
-        if (!httpHandler.canHandle(request)) {
-            sendImmediateResponse(
-                    streamId,
-                    endStream,
-                    GrpcHeaders.httpError(
-                            415,
-                            Status.INTERNAL.withDescription(
-                                    "invalid gRPC request content-type \""
-                                            + truncate(headers.firstValue("content-type"))
-                                            + '"')));
-            return;
-        }
-        if (isAtCapacity(headers)) {
-            refuseStream(streamId);
-            return;
-        }
-        plainHttpSeen = true;
-        RequestMemory memory = tryAdmit(headers, PLAIN_REQUEST_BYTES);
-        if (memory == null) {
-            sendImmediateResponse(streamId, endStream, GrpcHeaders.httpError(429, OVERLOADED));
-            return;
-        }
-        PlainHttpStream serverStream =
-                new PlainHttpStream(this, streamId, headers, request, memory);
-        registerStream(serverStream);
-        serverStream.open(httpHandler);
-        if (endStream) {
-            serverStream.onRequestEnd();
-        }
-    }
-
     /**
      * Returns whether a new stream would exceed the limit on concurrent streams or on buffered
      * bytes.
      */
-    private boolean isAtCapacity(ReceivedHeaders headers) {
+    boolean isAtCapacity(ReceivedHeaders headers) {
         return activeStreams.size() >= settings.maxConcurrentStreams()
                 || bufferedBytes.get() + streamCostBytes.get() + streamCost(headers)
                         > settings.inboundBufferBytes();
@@ -495,14 +402,7 @@ public final class GrpcServerConnection {
         return Math.max(MIN_STREAM_COST_BYTES, headers.listBytes());
     }
 
-    private @Nullable RequestMemory tryAdmit(ReceivedHeaders headers, int streamBytes) {
-        // The list size already includes 32 bytes for each field.
-        long headerBytes = RequestMemory.headerBytes(headers.listBytes(), headers.size() / 2);
-        return RequestMemory.tryAdmit(
-                settings.memory(), headers.path(), streamBytes + headerBytes, essentialRequests);
-    }
-
-    private void registerStream(ServerStream serverStream) {
+    void registerStream(ServerStream serverStream) {
         streamCostBytes.addAndGet(streamCost(serverStream.requestHeaders()));
         activeStreams.put(serverStream.outboundStream().id, serverStream);
     }
@@ -516,100 +416,6 @@ public final class GrpcServerConnection {
             serverStream.memory().release();
         }
         return serverStream;
-    }
-
-    private void refuseStream(int streamId) throws Http2ConnectionException {
-        resetGuard.recordEvent();
-        writer.queueControlFrame(Http2Frames.resetStream(streamId, Http2ErrorCode.REFUSED_STREAM));
-    }
-
-    private void openGrpcStream(int streamId, boolean endStream, ReceivedHeaders headers)
-            throws Http2ConnectionException {
-        if (isAtCapacity(headers)) {
-            refuseStream(streamId);
-            return;
-        }
-        Optional<ServerMethodDefinition<?, ?>> method = server.methods().findByPath(headers.path());
-        if (method.isEmpty()) {
-            sendImmediateResponse(
-                    streamId,
-                    endStream,
-                    GrpcHeaders.trailers(
-                            server.methods().unimplementedStatus(truncate(headers.path())),
-                            new Metadata(),
-                            false));
-            return;
-        }
-        OptionalLong timeout;
-        try {
-            timeout = GrpcTimeout.parse(headers.firstValue("grpc-timeout"));
-        } catch (IllegalArgumentException e) {
-            sendImmediateResponse(
-                    streamId,
-                    endStream,
-                    GrpcHeaders.httpError(400, Status.INTERNAL.withDescription(e.getMessage())));
-            return;
-        }
-        boolean singleRequest =
-                method.get().getMethodDescriptor().getType().clientSendsOneMessage();
-        RequestMemory memory =
-                tryAdmit(headers, singleRequest ? UNARY_CALL_BYTES : STREAMING_CALL_BYTES);
-        if (memory == null) {
-            sendImmediateResponse(
-                    streamId, endStream, GrpcHeaders.trailers(OVERLOADED, new Metadata(), false));
-            return;
-        }
-        startGrpcCall(streamId, endStream, method.get(), headers, timeout, memory);
-    }
-
-    private <ReqT, RespT> void startGrpcCall(
-            int streamId,
-            boolean endStream,
-            ServerMethodDefinition<ReqT, RespT> method,
-            ReceivedHeaders headers,
-            OptionalLong timeout,
-            RequestMemory memory) {
-        Context.CancellableContext context =
-                timeout.isEmpty()
-                        ? Context.ROOT.withCancellation()
-                        : Context.ROOT.withDeadline(
-                                Deadline.after(
-                                        timeout.getAsLong(), TimeUnit.NANOSECONDS, server.ticker()),
-                                server.timer());
-        GrpcServerCall<ReqT, RespT> serverStream =
-                new GrpcServerCall<>(this, streamId, method, headers, context, memory);
-        registerStream(serverStream);
-        if (timeout.isPresent()) {
-            context.addListener(
-                    cancelledContext -> {
-                        if (cancelledContext.cancellationCause() instanceof TimeoutException) {
-                            serverStream.onDeadline();
-                        }
-                    },
-                    server.executor());
-        }
-        if (endStream) {
-            serverStream.onRequestEnd();
-        } else {
-            serverStream.onRegistered();
-        }
-    }
-
-    /**
-     * Responds to a request that is not dispatched to a handler. The response counts as a control
-     * frame, so a client that triggers thousands of them without reading is treated as a flood.
-     */
-    private void sendImmediateResponse(int streamId, boolean endStream, byte[] headerBlock)
-            throws Http2ConnectionException {
-        byte[] block = writer.withTableSizeUpdate(headerBlock);
-        byte[] frame = new byte[Http2Frames.HEADER_BYTES + block.length];
-        int flags = Http2Frames.FLAG_END_HEADERS | Http2Frames.FLAG_END_STREAM;
-        Http2Frames.putHeader(frame, 0, block.length, Http2Frames.HEADERS, flags, streamId);
-        System.arraycopy(block, 0, frame, Http2Frames.HEADER_BYTES, block.length);
-        writer.queueControlFrame(frame);
-        if (!endStream) {
-            writer.queueControlFrame(Http2Frames.resetStream(streamId, Http2ErrorCode.NO_ERROR));
-        }
     }
 
     private void onPriority(int streamId, byte[] payload, int offset, int length)
@@ -712,7 +518,7 @@ public final class GrpcServerConnection {
             }
             return;
         }
-        if (!plainHttpSeen) {
+        if (!streamOpener.hasSeenPlainHttp()) {
             if (writer.getAndClearStreamFramesSent()) {
                 keepAliveEnforcer.resetStrikes();
             }
@@ -780,13 +586,6 @@ public final class GrpcServerConnection {
         }
         serverStream.cancel();
         closeIfDrained();
-    }
-
-    /**
-     * Truncates client input that is echoed in a response, so that the response fits in one frame.
-     */
-    private static String truncate(String text) {
-        return text.length() <= 256 ? text : text.substring(0, 256) + "...";
     }
 
     // ---- Package-private support for calls
