@@ -56,7 +56,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -107,9 +106,6 @@ public final class StateMachine implements AutoCloseable {
     private final StateSeqLock seqLock = new StateSeqLock();
     private final RevisionPins pins = new RevisionPins();
     private final WatchHub watches;
-
-    /** Admits one hash at a time, because each keeps an old index root while it scans the store. */
-    private final ReentrantLock hashLock = new ReentrantLock(true);
 
     private volatile IndexSnapshot snapshot;
     private volatile CompatibilityMode compatibilityMode;
@@ -639,16 +635,19 @@ public final class StateMachine implements AutoCloseable {
     public KvHash hashKv(long revision) {
         Optional<KvHash> cachedHash = components.compactor().hashes().findByRevision(revision);
         if (cachedHash.isPresent()) return cachedHash.get().withRevision(revision());
-        hashLock.lock();
-        try {
-            return read((index, records) -> {
-                if (revision < 0) return KvHasher.emptyHash(revision, index);
-                long hashRevision = new ReadTxn(index, records).readRevision(revision);
-                return new KvHasher(index, records, hashRevision).hash();
-            });
-        } finally {
-            hashLock.unlock();
-        }
+        if (revision < 0) return KvHasher.emptyHash(revision, snapshot);
+        ReadFunction<KvHasher> newHasher =
+                (index, records) ->
+                        new KvHasher(
+                                index, records, new ReadTxn(index, records).readRevision(revision));
+        return retryIfPinLost(
+                () -> read(newHasher),
+                hasher -> {
+                    try (PinnedReader reader =
+                            openReader(hasher.compactRevision(), NEVER_CANCELED)) {
+                        return hasher.hash(store, reader);
+                    }
+                });
     }
 
     /** Returns the cached hashes of the most recent compactions since startup, oldest first. */
@@ -711,18 +710,6 @@ public final class StateMachine implements AutoCloseable {
                 + components.leases().memoryBytes()
                 + auth().memoryBytes()
                 + v2Store().memoryBytes();
-    }
-
-    /**
-     * Estimates the heap of the keys that were deleted at exactly the compact revision, which only
-     * a later compaction frees. Reads from the store, in time proportional to the result.
-     *
-     * @return a generous estimate in bytes, at most {@code maxBytes}
-     */
-    public long retainedTombstoneBytes(long maxBytes) {
-        try (ReadView view = store.view()) {
-            return Compactor.tombstoneBytes(view, compactRevision(), maxBytes);
-        }
     }
 
     /** Returns the compact revision, or -1 before the first compaction. */

@@ -46,9 +46,6 @@ public final class Compactor {
     /** A step ends after this many bytes of records, regardless of their number. */
     private static final int MAX_STEP_BYTES = 1 << 20;
 
-    /** An upper bound on the heap of a tombstone in the index, apart from its key. */
-    private static final int TOMBSTONE_BYTES = 64;
-
     private static final String SCHEDULED_REVISION_KEY = "scheduledCompactRev";
     private static final String FINISHED_REVISION_KEY = "finishedCompactRev";
 
@@ -114,21 +111,6 @@ public final class Compactor {
     public static long lastCompactRevision(MetaStore meta) {
         return Math.max(
                 meta.revision(SCHEDULED_REVISION_KEY), meta.revision(FINISHED_REVISION_KEY));
-    }
-
-    /** Estimates the heap of the tombstones of one revision, up to {@code maxBytes}. */
-    public static long tombstoneBytes(ReadView view, long revision, long maxBytes) {
-        if (revision < 1) return 0;
-        byte[] start = RevisionKey.of(revision, 0, false);
-        byte[] end = RevisionKey.of(revision + 1, 0, false);
-        long bytes = 0;
-        try (Cursor cursor = view.cursor(Keyspaces.KEY, start, end, false)) {
-            while (bytes < maxBytes && cursor.next()) {
-                if (!RevisionKey.isTombstone(cursor.key())) continue;
-                bytes += TOMBSTONE_BYTES + cursor.value().length;
-            }
-        }
-        return Math.min(bytes, maxBytes);
     }
 
     /**

@@ -3,11 +3,13 @@ package io.quorate.engine.state.mvcc;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
@@ -33,10 +35,13 @@ import java.util.zip.CRC32C;
  * <p>The records are selected from the index, so the hash does not depend on the progress of
  * physical compaction. They are streamed from the store, so memory use does not depend on their
  * number.
+ *
+ * <p>The scan of the store may take minutes. An index root that is held for so long can double the
+ * memory of the index, so the scan uses the current root, with the compact revision pinned.
  */
 public final class KvHasher {
-    private final IndexSnapshot snapshot;
-    private final RecordReader recordReader;
+    private final long compactRevision;
+    private final long currentRevision;
     private final long revision;
     private final KeyValueCodec codec = new KeyValueCodec();
 
@@ -44,31 +49,20 @@ public final class KvHasher {
     private final NavigableMap<byte[], byte[]> cachedRecords =
             new TreeMap<>(Arrays::compareUnsigned);
 
-    private boolean anyKeyExists;
+    private final boolean anyKeyExists;
 
     /** The number of included records that have not been hashed yet. */
     private long remainingRecords;
 
     /**
-     * Creates a hasher.
+     * Counts the records to hash. The snapshot is not retained.
      *
      * @param revision the hash revision, which must be neither compacted nor in the future
      */
     public KvHasher(IndexSnapshot snapshot, RecordReader recordReader, long revision) {
-        this.snapshot = snapshot;
-        this.recordReader = recordReader;
+        this.compactRevision = snapshot.compactRevision();
+        this.currentRevision = snapshot.revision();
         this.revision = revision;
-    }
-
-    /** Returns the hash of no records, which is the result for a negative revision. */
-    public static KvHash emptyHash(long revision, IndexSnapshot snapshot) {
-        CRC32C crc = new CRC32C();
-        crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
-        return new KvHash(
-                (int) crc.getValue(), snapshot.compactRevision(), revision, snapshot.revision());
-    }
-
-    public KvHash hash() {
         anyKeyExists =
                 new ReadTxn(snapshot, recordReader)
                                 .count(new KeyRange(new byte[0], null, false), revision)
@@ -81,13 +75,39 @@ public final class KvHasher {
                     countIncludedVersions(newest);
                     return true;
                 });
+    }
+
+    /** Returns the hash of no records, which is the result for a negative revision. */
+    public static KvHash emptyHash(long revision, IndexSnapshot snapshot) {
+        CRC32C crc = new CRC32C();
+        crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
         return new KvHash(
-                computeChecksum(), snapshot.compactRevision(), revision, snapshot.revision());
+                (int) crc.getValue(), snapshot.compactRevision(), revision, snapshot.revision());
+    }
+
+    /** Returns the revision that must be pinned for {@link #hash}. */
+    public long compactRevision() {
+        return compactRevision;
+    }
+
+    /**
+     * Computes the hash. Call it once.
+     *
+     * @param reader pins {@link #compactRevision}; closed as soon as it is no longer needed
+     * @throws EtcdException COMPACTED if the pin is revoked before that
+     */
+    public KvHash hash(StateStore store, PinnedReader reader) {
+        // Records that were not cached are committed, so a view opened now has them.
+        try (ReadView view = store.view()) {
+            reader.check();
+            return new KvHash(
+                    computeChecksum(view, reader), compactRevision, revision, currentRevision);
+        }
     }
 
     private void countIncludedVersions(IndexEntry newest) {
         IndexEntry entry = newest.newestAt(revision);
-        while (entry != null && entry.mainRevision > snapshot.compactRevision()) {
+        while (entry != null && entry.mainRevision > compactRevision) {
             count(entry);
             entry = entry.older();
         }
@@ -103,17 +123,13 @@ public final class KvHasher {
 
     /** Returns the version at or before the compact revision that is hashed, if there is one. */
     private @Nullable IndexEntry includedCompactedVersion(IndexEntry newest) {
-        IndexEntry kept = newest.visibleAt(snapshot.compactRevision());
+        IndexEntry kept = newest.visibleAt(compactRevision);
         if (kept == null || !anyKeyExists) return kept;
         IndexEntry visible = newest.visibleAt(revision);
         return visible != null && visible.mainRevision == kept.mainRevision ? kept : null;
     }
 
-    private int computeChecksum() {
-        // Records that were not cached are committed, so a view opened now has them.
-        ReadView view = recordReader.view(revision);
-        // A compaction that started after the snapshot was taken may have deleted some of them.
-        recordReader.checkNotCompacted(snapshot.compactRevision());
+    private int computeChecksum(ReadView view, PinnedReader reader) {
         CRC32C crc = new CRC32C();
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
         byte[] end = RevisionKey.of(revision + 1, 0, false);
@@ -122,7 +138,11 @@ public final class KvHasher {
             while (cursor.next()) {
                 lastKey = cursor.key();
                 byte[] record = cursor.value();
-                if (isIncluded(lastKey, record)) add(crc, lastKey, record);
+                boolean isAfterCompaction = RevisionKey.mainRevision(lastKey) > compactRevision;
+                if (isAfterCompaction) reader.close();
+                if (isAfterCompaction || isIncluded(lastKey, record, reader)) {
+                    add(crc, lastKey, record);
+                }
             }
         }
         cachedRecords.tailMap(lastKey, false).forEach((key, record) -> add(crc, key, record));
@@ -135,11 +155,14 @@ public final class KvHasher {
         return (int) crc.getValue();
     }
 
-    private boolean isIncluded(byte[] revisionKey, byte[] record) {
-        if (RevisionKey.mainRevision(revisionKey) > snapshot.compactRevision()) return true;
-        IndexEntry newest = KeyIndex.get(snapshot.root(), codec.read(record).key());
-        IndexEntry included = newest == null ? null : includedCompactedVersion(newest);
-        return included != null && Arrays.equals(RevisionKey.of(included), revisionKey);
+    /** Returns whether a record at or before the compact revision is hashed. */
+    private boolean isIncluded(byte[] revisionKey, byte[] record, PinnedReader reader) {
+        byte[] key = codec.read(record).key();
+        return reader.read((root, records) -> {
+            IndexEntry newest = KeyIndex.get(root, key);
+            IndexEntry included = newest == null ? null : includedCompactedVersion(newest);
+            return included != null && Arrays.equals(RevisionKey.of(included), revisionKey);
+        });
     }
 
     private void add(CRC32C crc, byte[] revisionKey, byte[] record) {

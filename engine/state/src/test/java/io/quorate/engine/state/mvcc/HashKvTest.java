@@ -1,5 +1,14 @@
 package io.quorate.engine.state.mvcc;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.ForwardingStateStore;
+import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateMachine;
+import java.lang.ref.WeakReference;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,6 +30,7 @@ import java.util.List;
 /** Tests HashKV. The expected hashes are those that etcd 3.7.3 returned for the same commands. */
 class HashKvTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
+    private Runnable onNextView = () -> {};
 
     @AfterEach
     void close() {
@@ -172,6 +182,68 @@ class HashKvTest {
         fixture.compact(3);
         assertHashKvFails(EtcdError.COMPACTED, 2);
         assertHashKvFails(EtcdError.FUTURE_REVISION, 4);
+    }
+
+    @Test
+    void scanRetainsNoOldIndexAndRestartsIfItsPinIsRevoked() {
+        WeakReference<byte[]> longKey = reopenWithLongKey();
+        onNextView =
+                () -> {
+                    fixture.apply(Requests.delete("k", "l"));
+                    fixture.put("a", "2");
+                    fixture.compact(fixture.state.revision());
+                    fixture.state.revokeBlockingPins(false);
+                    fixture.finishCompaction();
+                    System.gc();
+                    assertNull(longKey.get(), "the compacted key is still reachable");
+                };
+
+        KvHash hash = fixture.state.hashKv(0);
+
+        assertEquals(6, hash.compactRevision());
+        assertEquals(fixture.state.hashKv(0), hash);
+    }
+
+    @Test
+    void scanIsNotAffectedByLaterWritesAndDelaysCompaction() {
+        reopenWithLongKey();
+        KvHash expected = fixture.state.hashKv(0);
+        onNextView =
+                () -> {
+                    fixture.apply(Requests.delete("a", "z"));
+                    fixture.compact(fixture.state.revision());
+                    fixture.commit();
+                    assertTrue(fixture.state.isCompactionBlocked());
+                };
+
+        assertEquals(expected, fixture.state.hashKv(0));
+        assertEquals(5, fixture.state.compactRevision());
+        assertFalse(fixture.state.isCompactionBlocked());
+    }
+
+    /** Stores keys before and after a compaction, and returns one that only the index retains. */
+    private WeakReference<byte[]> reopenWithLongKey() {
+        StateStore store =
+                new ForwardingStateStore(fixture.store) {
+                    @Override
+                    public ReadView view() {
+                        ReadView view = super.view();
+                        Runnable action = onNextView;
+                        onNextView = () -> {};
+                        action.run();
+                        return view;
+                    }
+                };
+        fixture.state.close();
+        fixture.state = StateMachine.open(store, new StateOptions(0, 0));
+        Command.Put put = Requests.put("k".repeat(1000), "");
+        fixture.apply(put);
+        fixture.put("a", "1");
+        fixture.compact(3);
+        fixture.finishCompaction();
+        fixture.put("b", "1");
+        fixture.commit();
+        return new WeakReference<>(put.key());
     }
 
     private void assertHashKvFails(EtcdError error, long revision) {
