@@ -39,7 +39,8 @@ record StateComponents(
             StateStore store,
             StateOptions options,
             EventHistory history,
-            LeaseStore leases) {
+            LeaseStore leases,
+            Runnable commitAction) {
         MetaStore meta = new MetaStore(view);
         long compactRevision = Compactor.lastCompactRevision(meta);
         RecordCache cache = new RecordCache(options.cacheBytes());
@@ -55,6 +56,7 @@ record StateComponents(
                         cache,
                         history,
                         leases,
+                        commitAction,
                         revision,
                         compactRevision);
         return new StateComponents(

@@ -119,19 +119,13 @@ public final class StateMachine implements AutoCloseable {
     private volatile long committedCompactRevision = -1;
 
     private StateMachine(
-            StateStore store,
-            StateOptions options,
-            StateComponents components,
-            PersistentV2Store v2Store,
-            EventHistory history,
-            Executor dispatcher) {
+            StateStore store, ReadView view, StateOptions options, Executor dispatcher) {
         this.store = store;
         this.options = options;
-        this.history = history;
-        this.components = components;
-        this.v2Store = v2Store;
+        this.history = new EventHistory(0, options.historyBytes());
+        this.components = loadComponents(view, new LeaseStore());
+        this.v2Store = new PersistentV2Store(view);
         this.compatibilityMode = CompatibilityMode.load(components.meta());
-        components.writer().setCommitAction(this::spill);
         publish(store.applied());
         pins.advance(compactRevision());
         this.watches =
@@ -174,11 +168,7 @@ public final class StateMachine implements AutoCloseable {
      */
     public static StateMachine open(StateStore store, StateOptions options, Executor dispatcher) {
         try (ReadView view = HeapGuard.guard(PartialRevision.hide(store.view()))) {
-            EventHistory history = new EventHistory(0, options.historyBytes());
-            StateComponents components =
-                    StateComponents.load(view, store, options, history, new LeaseStore());
-            return new StateMachine(
-                    store, options, components, new PersistentV2Store(view), history, dispatcher);
+            return new StateMachine(store, view, options, dispatcher);
         }
     }
 
@@ -462,8 +452,8 @@ public final class StateMachine implements AutoCloseable {
         spillAction = action;
     }
 
-    private void spill() {
-        spillAction.run();
+    private StateComponents loadComponents(ReadView view, LeaseStore leases) {
+        return StateComponents.load(view, store, options, history, leases, () -> spillAction.run());
     }
 
     /** Returns the payload size of the pending batch in bytes. Apply thread only. */
@@ -942,8 +932,7 @@ public final class StateMachine implements AutoCloseable {
         publish(snapshot.applied());
         components.compactor().close();
         try (ReadView view = HeapGuard.guard(store.view())) {
-            components = StateComponents.load(view, store, options, history, components.leases());
-            components.writer().setCommitAction(this::spill);
+            components = loadComponents(view, components.leases());
             v2Store.reloadFrom(view);
             if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {
                 putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());

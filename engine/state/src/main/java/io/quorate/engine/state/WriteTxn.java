@@ -64,6 +64,9 @@ final class WriteTxn {
     private final LeaseStore leases;
     private final EventHistory history;
 
+    /** Commits the batch at the position of the previous command. */
+    private final Runnable commitAction;
+
     private WriteBatch batch = new WriteBatch();
     private long revision;
     private long compactRevision;
@@ -82,15 +85,13 @@ final class WriteTxn {
     /** Whether the store may still hold a partial revision from before a crash. */
     private boolean mustRollBack = true;
 
-    @SuppressWarnings("NullAway.Init") // Set before the first command.
-    private Runnable commitAction;
-
     WriteTxn(
             StateStore store,
             KeyIndex index,
             RecordCache cache,
             EventHistory history,
             LeaseStore leases,
+            Runnable commitAction,
             long revision,
             long compactRevision) {
         this.store = store;
@@ -98,13 +99,9 @@ final class WriteTxn {
         this.cache = cache;
         this.history = history;
         this.leases = leases;
+        this.commitAction = commitAction;
         this.revision = revision;
         this.compactRevision = compactRevision;
-    }
-
-    /** Sets the action that commits the batch at the position of the previous command. */
-    void setCommitAction(Runnable commitAction) {
-        this.commitAction = commitAction;
     }
 
     long revision() {

@@ -179,8 +179,8 @@ final class NodeTree {
 
     /**
      * Visits all nodes in the order of their record keys. The temporary index shares names and
-     * values with the tree, and fits in the room that {@link V2SizeEstimator#ofTreeNode} reserves for
-     * deleting the nodes.
+     * values with the tree, and fits in the room that {@link V2SizeEstimator#ofTreeNode} reserves
+     * for deleting the nodes.
      */
     void walkInKeyOrder(BiConsumer<String, V2Node> visitor) {
         List<IndexedNode> index = new ArrayList<>();

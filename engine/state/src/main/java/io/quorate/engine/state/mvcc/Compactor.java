@@ -141,8 +141,8 @@ public final class Compactor {
     }
 
     /**
-     * Returns the size of the tombstones that the last compaction had to keep. Only a
-     * compaction to a later revision deletes them, and so only after another write. Thread-safe.
+     * Returns the size of the tombstones that the last compaction had to keep. Only a compaction to
+     * a later revision deletes them, and so only after another write. Thread-safe.
      */
     public long retainedTombstoneBytes() {
         return retainedTombstoneBytes;

@@ -1,6 +1,5 @@
 package io.quorate.engine.state.mvcc;
 
-import io.quorate.engine.state.Requests;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.compact;
 import static io.quorate.engine.state.Requests.get;
@@ -12,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;

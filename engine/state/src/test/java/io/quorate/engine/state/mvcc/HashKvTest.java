@@ -1,30 +1,30 @@
 package io.quorate.engine.state.mvcc;
 
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.quorate.spi.storage.StateStore;
-import io.quorate.spi.storage.ReadView;
-import io.quorate.spi.storage.ForwardingStateStore;
-import io.quorate.engine.state.StateOptions;
-import io.quorate.engine.state.StateMachine;
-import java.lang.ref.WeakReference;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.Requests;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.spi.storage.ForwardingStateStore;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.lang.ref.WeakReference;
 import java.util.List;
 
 /** Tests HashKV. The expected hashes are those that etcd 3.7.3 returned for the same commands. */

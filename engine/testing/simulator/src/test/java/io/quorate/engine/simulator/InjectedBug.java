@@ -113,10 +113,9 @@ enum InjectedBug {
                     + "        }\n"),
     USERS_NOT_RELOADED_WITH_A_SNAPSHOT(
             "state/src/main/java/io/quorate/engine/state/StateMachine.java",
-            "            components = StateComponents.load(view, store, options, history,"
-                    + " components.leases());\n",
+            "            components = loadComponents(view, components.leases());\n",
             """
-            var loaded = StateComponents.load(view, store, options, history, components.leases());
+            var loaded = loadComponents(view, components.leases());
             components = new StateComponents(
                     loaded.writer(), loaded.leases(), loaded.compactor(), loaded.membership(),
                     loaded.alarms(), loaded.downgrade(), components.auth(), loaded.meta());

@@ -53,7 +53,8 @@ class RequestEdgeCasesTest {
 
     @Test
     void accountThatWouldExceedSizeLimitIsRejected() {
-        String request = "PUT /v2/auth/roles/r {\"role\":\"r\",\"%s\":{\"kv\":{\"read\":[\"/%s\"]}}}";
+        String request =
+                "PUT /v2/auth/roles/r {\"role\":\"r\",\"%s\":{\"kv\":{\"read\":[\"/%s\"]}}}";
         String half = "k".repeat(32 << 10);
 
         assertEquals(413, member.send(request.formatted("permissions", half + half)).head.status());

@@ -16,7 +16,9 @@ import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.RequestMemory;
+
 import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -99,7 +101,10 @@ final class StreamOpener {
             throws Http2ConnectionException {
         HttpRequest request =
                 new HttpRequest(
-                        headers.method(), headers.path(), headers.fieldsWithHost(), connection.attributes());
+                        headers.method(),
+                        headers.path(),
+                        headers.fieldsWithHost(),
+                        connection.attributes());
         if (!httpHandler.canHandle(request)) {
             sendImmediateResponse(
                     streamId,
@@ -119,7 +124,10 @@ final class StreamOpener {
         plainHttpSeen = true;
         RequestMemory memory = tryAdmit(headers, PLAIN_REQUEST_BYTES);
         if (memory == null) {
-            sendImmediateResponse(streamId, endStream, GrpcHeaders.httpError(429, GrpcServerConnection.OVERLOADED));
+            sendImmediateResponse(
+                    streamId,
+                    endStream,
+                    GrpcHeaders.httpError(429, GrpcServerConnection.OVERLOADED));
             return;
         }
         PlainHttpStream serverStream =
@@ -176,7 +184,9 @@ final class StreamOpener {
                 tryAdmit(headers, singleRequest ? UNARY_CALL_BYTES : STREAMING_CALL_BYTES);
         if (memory == null) {
             sendImmediateResponse(
-                    streamId, endStream, GrpcHeaders.trailers(GrpcServerConnection.OVERLOADED, new Metadata(), false));
+                    streamId,
+                    endStream,
+                    GrpcHeaders.trailers(GrpcServerConnection.OVERLOADED, new Metadata(), false));
             return;
         }
         startGrpcCall(streamId, endStream, method.get(), headers, timeout, memory);

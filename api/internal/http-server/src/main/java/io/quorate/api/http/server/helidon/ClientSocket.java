@@ -239,12 +239,14 @@ public final class ClientSocket implements HelidonSocket {
 
     @Override
     public PeerInfo remotePeer() {
-        return new Peer(remoteAddress, () -> Optional.ofNullable(tls).map(SslEngineDriver::peerChain));
+        return new Peer(
+                remoteAddress, () -> Optional.ofNullable(tls).map(SslEngineDriver::peerChain));
     }
 
     @Override
     public PeerInfo localPeer() {
-        return new Peer(localAddress, () -> Optional.ofNullable(tls).map(SslEngineDriver::localChain));
+        return new Peer(
+                localAddress, () -> Optional.ofNullable(tls).map(SslEngineDriver::localChain));
     }
 
     @Override

@@ -70,7 +70,8 @@ public final class JsonResponses {
         MemoryPool pool = member.node().memory().responses();
         long bytes = Math.max(LARGE_RESPONSE_BYTES, pool.capacityBytes() / MAX_LARGE_RESPONSES);
         LargeBody body =
-                LargeBody.reserve(pool, bytes).withContent(out -> writeChunks(content, out), () -> {});
+                LargeBody.reserve(pool, bytes)
+                        .withContent(out -> writeChunks(content, out), () -> {});
         return builder(200).type(MediaType.APPLICATION_JSON_TYPE).entity(body).build();
     }
 

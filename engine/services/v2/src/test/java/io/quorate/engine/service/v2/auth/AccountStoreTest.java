@@ -1,15 +1,15 @@
 package io.quorate.engine.service.v2.auth;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import io.quorate.engine.service.v2.protocol.HttpStatusException;
-import io.quorate.engine.v2store.V2Command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.service.v2.TestMember;
+import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.v2store.V2Command;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,7 +77,9 @@ final class AccountStoreTest {
 
         assertThrows(
                 HttpStatusException.class,
-                () -> accounts.updateRole("big", role -> roleWithPatterns(20_000), Caller.ANONYMOUS));
+                () ->
+                        accounts.updateRole(
+                                "big", role -> roleWithPatterns(20_000), Caller.ANONYMOUS));
         assertEquals(19_999, accounts.role("big").orElseThrow().read().size());
     }
 
