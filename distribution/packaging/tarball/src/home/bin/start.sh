@@ -1,7 +1,7 @@
 # Starts the JVM for the scripts in this directory. They set
 #
 # home    the installation directory
-# tool    the program's name; its AOT cache is lib/$tool.aot
+# tool    the program's name; its AOT cache is $tool.aot, in lib or in the user's cache directory
 # jvm     JVM options, separated by spaces
 # warmup  module/class of the training run for the AOT cache; empty for no cache
 # modules name prefixes of the program's jars; empty for all jars in lib. Service binding resolves every module on
@@ -20,8 +20,7 @@
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=
-cache=$home/lib/$tool.aot
-stamp=$cache.stamp
+user_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quorate$home
 path=
 for module in $modules; do
   for jar in "$home/lib/$module-"*.jar; do path=$path${path:+:}$jar; done
@@ -45,12 +44,6 @@ find_java() {
   return 1
 }
 
-# Sets requested_jdk to the preferred JDK, or to "selected" if that is the JDK of $java.
-identify_requested_jdk() {
-  requested_jdk=$jdk
-  [ -z "$requested_jdk" ] || [ ! "$requested_jdk/bin/java" -ef "$java" ] || requested_jdk="selected"
-}
-
 # Sets fingerprint to what the cache is valid for: the paths, sizes and checksums of the JDK's launcher and release file
 # and of the program's jars. The JVM cannot be relied on to reject a stale cache, and timestamps do not identify a jar,
 # because all builds use the same one. Plugins are not part of a cache: the training run loads none.
@@ -67,12 +60,22 @@ compute_fingerprint() {
   fingerprint=$*
 }
 
-# Succeeds if the stamp of an earlier start names the JDK to use and its cache is current.
-has_valid_stamp() {
+# Succeeds if the AOT cache in the directory $1 is current and was recorded with the JDK to use, and sets $java to that
+# JDK. Without JAVA_HOME any JDK qualifies, because a service rarely has the environment of the user who installed it.
+select_cache() {
+  cache=$1/$tool.aot stamp=$1/$tool.aot.stamp
+  [ -r "$cache" ] || return 1
   { IFS= read -r java && IFS= read -r stamped_jdk && IFS= read -r stamped_fingerprint; } 2>/dev/null <"$stamp" || return 1
   [ -x "$java" ] || return 1
-  identify_requested_jdk
-  [ "$stamped_jdk" = "$requested_jdk" ] && is_cache_current
+  # A JAVA_HOME that is too old selects another JDK.
+  [ -z "$jdk" ] || [ "$jdk" = "$stamped_jdk" ] || [ "$jdk/bin/java" -ef "$java" ] ||
+    [ "$(find_java 2>/dev/null)" = "$java" ] || return 1
+  is_cache_current
+}
+
+# Like select_cache, for a user who cannot write to lib. The stamp names a program to run, so it must be the user's own.
+select_user_cache() {
+  [ ! -w "$home/lib" ] && [ -O "$user_cache/$tool.aot.stamp" ] && select_cache "$user_cache"
 }
 
 is_cache_current() {
@@ -82,19 +85,20 @@ is_cache_current() {
   done
 }
 
-write_stamp() {
-  identify_requested_jdk
-  printf '%s\n' "$java" "$requested_jdk" "$fingerprint" >"$stamp"
-}
-
 # Records the AOT cache for this directory and JDK in the foreground. The stamp is written last, so an interrupted
 # recording is never used.
 record_cache() {
   [ -n "$warmup" ] || return 0
-  if [ ! -w "$home/lib" ]; then
-    echo "$tool: cannot record the AOT cache: $home/lib is not writable; run this command as its owner" >&2
+  # Every user who can run the installation must be able to read its cache.
+  umask 022
+  directory=$home/lib
+  [ -w "$directory" ] || directory=$user_cache
+  if ! mkdir -p "$directory" 2>/dev/null || [ ! -w "$directory" ]; then
+    echo "$tool: cannot record the AOT cache: neither $home/lib nor $user_cache is writable;" \
+      "run this command as the owner of the installation, or set XDG_CACHE_HOME" >&2
     exit 1
   fi
+  cache=$directory/$tool.aot stamp=$directory/$tool.aot.stamp
   rm -f "$stamp" "$cache"
   # Computed first, so that a jar that changes during the training run invalidates the cache.
   if ! compute_fingerprint; then
@@ -119,7 +123,7 @@ record_cache() {
     exit 1
   fi
   rm -f "$cache.log"
-  write_stamp
+  printf '%s\n' "$java" "$jdk" "$fingerprint" >"$stamp"
 }
 
 # Exports the caller's value of a variable as QUORATE_CALLER_<name>: "=" and the value, or empty if it is not set.
@@ -134,8 +138,6 @@ isolate_environment() {
     save_caller_variable $variable
     unset $variable
   done
-  # The JVM decodes arguments, variables and file names with the locale's charset; no option overrides that.
-  export LC_ALL=C.UTF-8
   # The JVM rejects two collectors, so the operator's choice disables the default.
   case ${QUORATE_JAVA_OPTS-} in
     *-XX:+UseG1GC* | *-XX:+UseSerialGC* | *-XX:+UseParallelGC* | *-XX:+UseZGC* | *-XX:+UseShenandoahGC*)
@@ -146,34 +148,40 @@ isolate_environment() {
   case ${QUORATE_JAVA_OPTS-} in *-XX:+UseZGC*) cached= ;; esac
 }
 
+# Replaces the shell with the JVM. Its command line begins with the program's name, which is how pidof and pgrep -f find
+# it. "exec -a" is not POSIX, and dash lacks it. The JVM decodes arguments, variables and file names with the locale's
+# charset; no option overrides that.
+exec_java() {
+  set -- "${tool%-gateway}" "$java" "$@"
+  if command -v bash >/dev/null; then
+    # The options keep bash from reading start-up files. It would warn about a locale that is not installed.
+    exec bash --norc -pc '{ export LC_ALL=C.UTF-8; } 2>/dev/null; exec -a "$0" "$@"' "$@"
+  fi
+  export LC_ALL=C.UTF-8
+  if (exec -a true true) 2>/dev/null; then exec -a "$@"; fi
+  shift
+  exec "$@"
+}
+
 start() {
-  java= stamped_fingerprint= cached=yes
-  if ! has_valid_stamp; then
-    stamped_java=$java
+  cached=yes
+  if ! select_cache "$home/lib" && ! select_user_cache; then
+    cached=
     java=$(find_java) || exit 1
-    # The same JDK may be selected with and without JAVA_HOME.
-    if [ "$java" = "$stamped_java" ] && is_cache_current; then
-      [ ! -w "$stamp" ] || write_stamp
-    else
-      cached=
-    fi
   fi
   isolate_environment
   case ${QUORATE_AOT-} in
     record)
-      [ -n "$cached" ] && [ -f "$cache" ] || record_cache
+      export LC_ALL=C.UTF-8
+      [ -n "$cached" ] || record_cache
       exit 0
       ;;
     off) ;;
-    '')
-      if [ -n "$cached" ] && [ -f "$cache" ]; then
-        exec "$java" "-XX:AOTCache=$cache" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
-      fi
-      ;;
+    '') [ -z "$cached" ] || exec_java "-XX:AOTCache=$cache" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@" ;;
     *)
       echo "$tool: invalid QUORATE_AOT \"$QUORATE_AOT\"; use \"record\" or \"off\", or unset it" >&2
       exit 1
       ;;
   esac
-  exec "$java" $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
+  exec_java $jvm ${QUORATE_JAVA_OPTS-} -p "$path" "$@"
 }

@@ -18,6 +18,7 @@ final class BaseFilesystem {
     private static final List<String> COMMANDS =
             List.of(
                     "sh",
+                    "bash",
                     "cat",
                     "cksum",
                     "env",

@@ -110,9 +110,11 @@ final class Packager {
         Path file =
                 staging.artifactsDirectory().resolve(staging.releaseName() + suffix + ".tar.gz");
         FileTrees.normalizeModesAndTimestamps(staging.home());
+        List<Path> tarballOnlyFiles = SelfExtractingCommands.addTo(staging);
         // The S flag leaves the targets of symbolic links unchanged.
         String transform = "--transform=s,^\\.," + staging.releaseName() + ",S";
         ExternalTools.tar(file, staging.home(), "--use-compress-program=gzip -n", transform, ".");
+        for (Path tarballOnlyFile : tarballOnlyFiles) Files.delete(tarballOnlyFile);
         return file;
     }
 

@@ -134,8 +134,6 @@ class LauncherTest {
                 "--auth-token jwt,sign-method=HS256,ttl=x | auth: invalid auth options",
                 "--auth-token jwt,sign-method=HS256,priv-key=/nonexistent | auth: invalid auth"
                         + " options: cannot read /nonexistent",
-                "--feature-gates PriorityRequest=true | feature gate PriorityRequest is not"
-                        + " supported by this release yet; remove it or keep its default (false)",
                 "--audit-log-calls some | invalid --audit-log-calls \\\"some\\\"; must be"
                         + " writes or all",
                 "--audit-setting acme.a=b | --audit-setting refers to the audit plugin"
@@ -512,6 +510,28 @@ class LauncherTest {
         assertEquals(1, run("plugins --plugins-dir=/no/such/directory"));
         assertEquals("Error: --plugins-dir=/no/such/directory is not a directory\n", text(err));
         assertTrue(buildConfig("--plugins-dir=/no/such/directory").isEmpty());
+    }
+
+    @ParameterizedTest
+    @Tag("FL-100")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "PriorityRequest=true,FastLeaseKeepAlive=false | PriorityRequest | false",
+                "AllBeta=false | TxnModeWriteWithSharedBuffer | false",
+                "AllAlpha=true | SetMemberLocalAddr | true",
+                "InitialCorruptCheck=false,AllAlpha=true | StopGRPCServiceOnDefrag | false",
+                "InitialCorruptCheck=true --feature-gates=PriorityRequest=true | PriorityRequest | true"
+            })
+    void featureGateWithoutEffectIsAcceptedWithWarning(
+            String gates, String ignoredGate, boolean initialCorruptCheck) {
+        ServerConfig config = buildConfig("--feature-gates=" + gates).orElseThrow();
+        assertTrue(log.containsLine("feature gate has no effect", ignoredGate), log.text());
+        assertTrue(
+                config.features()
+                        .contains(
+                                new ServerConfig.Feature(
+                                        "InitialCorruptCheck", "ALPHA", initialCorruptCheck)));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl;
 
+import io.quorate.cli.system.ProcessName;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
@@ -13,13 +14,14 @@ import java.util.Map;
 
 /** Entry point of {@code bin/etcdctl}. */
 public final class Main {
-    /** The environment variable that selects the API version. The value 2 selects the v2 API. */
+    /** Selects the API version. If it is not set, the command line does. */
     private static final String API_VERSION_VARIABLE = "ETCDCTL_API";
 
     private Main() {}
 
     /** Runs one command and exits with its exit code. */
     public static void main(String[] args) {
+        ProcessName.set("etcdctl");
         NetworkDefaults.apply();
         int code = run(Terminal.ofProcess(), environment(), Program.rawArguments(args));
         ClientThreads.awaitTermination();
@@ -35,7 +37,8 @@ public final class Main {
      */
     public static int run(
             Terminal terminal, Map<String, String> environment, List<String> arguments) {
-        return "2".equals(environment.get(API_VERSION_VARIABLE))
+        String version = environment.getOrDefault(API_VERSION_VARIABLE, "");
+        return version.equals("2") || version.isEmpty() && EtcdctlV2.isV2Only(arguments)
                 ? EtcdctlV2.run(terminal, environment, arguments)
                 : Etcdctl.program(terminal, environment).run(arguments);
     }

@@ -142,8 +142,7 @@ public final class Warmup {
     private static void runCommand(Map<String, String> environment, String... args) {
         InputStream txnInput = new ByteArrayInputStream("\nput key value\n\n\n".getBytes());
         Terminal terminal = new Terminal(txnInput, OutputStream.nullOutputStream(), System.err);
-        Program program = Etcdctl.program(terminal, environment);
-        int exitCode = program.run(List.of(args));
+        int exitCode = Main.run(terminal, environment, List.of(args));
         if (exitCode != 0) {
             throw new IllegalStateException(
                     String.join(" ", args) + " exited with code " + exitCode);

@@ -1,5 +1,6 @@
 package io.quorate.etcdutl;
 
+import io.quorate.cli.system.ProcessName;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.terminal.ExitException;
@@ -19,6 +20,7 @@ public final class Main {
      * @param arguments the arguments after the program name
      */
     public static void main(String[] arguments) {
+        ProcessName.set("etcdutl");
         Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);
         try {
             Installation installation = new Installation(home, DistributionConfig.load(home));

@@ -203,7 +203,9 @@ public final class GrpcProxy implements AutoCloseable {
                             false,
                             serverBuilder -> serverBuilder.maxTcpConnections(maxConnections)));
         }
-        LOG.log(INFO, "started gRPC proxy", LogFields.of("address", address().hostPort()));
+        var fields = LogFields.of("address", address().hostPort());
+        LOG.log(INFO, "listening for gRPC proxy client requests", fields);
+        LOG.log(INFO, "started gRPC proxy", fields);
     }
 
     /**

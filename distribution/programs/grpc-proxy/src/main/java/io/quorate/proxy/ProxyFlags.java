@@ -1,5 +1,6 @@
 package io.quorate.proxy;
 
+import io.quorate.api.common.GoUrl;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.common.InvalidValueException;
@@ -45,6 +46,7 @@ final class ProxyFlags {
 
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
 
+    private static final int CLIENT_PORT = 2379;
     private static final String LEASING_FLAG = "experimental-leasing-prefix";
     private static final String PPROF_FLAG = "enable-pprof";
 
@@ -368,7 +370,7 @@ final class ProxyFlags {
         }
         return values.getList("endpoints").stream()
                 .map(Latin1Strings::decodeUtf8)
-                .map(String::strip)
+                .map(endpoint -> GoUrl.withDefaultPort(endpoint.strip(), CLIENT_PORT))
                 .toList();
     }
 

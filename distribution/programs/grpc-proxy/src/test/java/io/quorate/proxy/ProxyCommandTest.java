@@ -121,6 +121,15 @@ final class ProxyCommandTest {
     }
 
     @Test
+    @Tag("SD-47")
+    void endpointsDefaultToTheClientPort() throws Exception {
+        ProxyConfig config = parseConfig("--endpoints=a.example,https://b/,[::1],c:7,unix:///d");
+        assertEquals(
+                List.of("a.example:2379", "https://b:2379/", "[::1]:2379", "c:7", "unix:///d"),
+                config.upstream().client().endpoints());
+    }
+
+    @Test
     @Tag("GP-03")
     void flagsAreMappedToConfig() throws Exception {
         ProxyConfig config =

@@ -1,5 +1,6 @@
 package io.quorate.gateway;
 
+import io.quorate.cli.system.ProcessName;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Command;
 import io.quorate.cli.Program;
@@ -14,6 +15,7 @@ public final class Main {
 
     /** Runs the gateway until the process is terminated, or exits with an error code. */
     public static void main(String[] arguments) {
+        ProcessName.set("etcd");
         NetworkDefaults.apply();
         int exitCode =
                 program(Terminal.ofProcess(), System.getenv()).run(Program.rawArguments(arguments));

@@ -1,5 +1,6 @@
 package io.quorate.gateway;
 
+import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.HostLookup;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;
@@ -28,6 +29,8 @@ final class StartCommand {
      * Used for {@code --retry-delay=0}, for which etcd's gateway also retries after five minutes.
      */
     private static final Duration DEFAULT_RETRY_DELAY = Duration.ofMinutes(5);
+
+    private static final int CLIENT_PORT = 2379;
 
     private final Invocation invocation;
     private final FlagValues flags;
@@ -102,9 +105,9 @@ final class StartCommand {
         List<MemberEndpoint> endpoints = new ArrayList<>();
         for (String endpoint : flags.getList("endpoints")) {
             try {
-                endpoints.add(MemberEndpoint.parse(endpoint));
+                endpoints.add(MemberEndpoint.parse(GoUrl.withDefaultPort(endpoint, CLIENT_PORT)));
             } catch (IllegalArgumentException e) {
-                throw exitError(e.getMessage() + "; it must be host:port");
+                throw exitError(e.getMessage() + "; it must be host or host:port");
             }
         }
         if (endpoints.isEmpty()) throw exitError("no endpoints found");

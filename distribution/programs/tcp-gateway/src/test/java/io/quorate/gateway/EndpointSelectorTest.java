@@ -34,7 +34,6 @@ class EndpointSelectorTest {
 
     @ParameterizedTest
     @Tag("GT-02")
-    @Tag("SD-43")
     @ValueSource(strings = {"localhost", "infra0.example.com", "a:b", "a:65536", "::1:2379", ""})
     void malformedEndpointIsRejected(String endpoint) {
         assertEquals(

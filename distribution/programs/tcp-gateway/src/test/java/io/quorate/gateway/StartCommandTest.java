@@ -38,8 +38,11 @@ class StartCommandTest {
             delimiter = '|',
             value = {
                 "gateway --discovery-srv=example.com | unknown flag: --discovery-srv",
-                "gateway start --endpoints=infra0.example.com | error parsing endpoint"
-                        + " \"infra0.example.com\"; it must be host:port",
+                "gateway start --endpoints=infra0:x | error parsing endpoint"
+                        + " \"infra0:x\"; it must be host or host:port",
+                "gateway start --listen-addr=127.0.0.1:2379 --endpoints=localhost | SRV or endpoint"
+                        + " (localhost:2379->127.0.0.1:2379) should not resolve to the gateway listen"
+                        + " addr (127.0.0.1:2379)",
                 "gateway start --listen-addr=here | failed to validate listen address: here",
                 "gateway start --listen-addr=127.0.0.1:7 --endpoints=localhost:7 | SRV or endpoint"
                         + " (localhost:7->127.0.0.1:7) should not resolve to the gateway listen addr"
@@ -50,6 +53,7 @@ class StartCommandTest {
                 "gateway start --retry-delay=x | invalid argument \"x\" for \"--retry-delay\" flag:"
                         + " time: invalid duration \"x\"",
             })
+    @Tag("SD-43")
     void invalidFlagsAreReported(String commandLine, String message) {
         assertEquals(1, runCommand(commandLine));
         assertTrue(text(err).contains("Error: " + message + "\n"), text(err));

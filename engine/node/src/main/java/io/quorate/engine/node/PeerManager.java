@@ -321,11 +321,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
         transport.close();
     }
 
-    private void warnOnce(long peerId, String warning) {
-        warnOnce(peerId, warning, "");
-    }
-
-    private void warnOnce(long peerId, String warning, String error) {
+    /** Logs a warning with additional fields, unless it repeats the last one about this peer. */
+    private void warnOnce(long peerId, String warning, Object... keysAndValues) {
         if (lastWarnings.size() > MAX_LOGGED_PEERS) lastWarnings.clear();
         if (warning.equals(lastWarnings.put(peerId, warning))) {
             return;
@@ -333,9 +330,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         var fields =
                 LogFields.of(
                         "local-member-id", hex(identity.memberId()), "remote-peer-id", hex(peerId));
-        if (!error.isEmpty()) {
-            fields.put("error", error);
-        }
+        fields.putAll(LogFields.of(keysAndValues));
         LOG.log(WARNING, warning, fields);
     }
 
@@ -393,7 +388,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             for (Entry entry : proposal.entries()) {
                 Optional<String> rejection = ProposalValidator.rejectionReason(entry, state);
                 if (rejection.isEmpty()) validEntries.add(entry);
-                else warnOnce(from, "dropped an invalid forwarded proposal", rejection.get());
+                else warnOnce(from, "dropped an invalid forwarded proposal", "error", rejection.get());
             }
             if (!validEntries.isEmpty()) target.add(proposal.withEntries(validEntries));
         }
@@ -507,12 +502,18 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 synchronized (PeerManager.this) {
                     isRegisteredPeer = PeerManager.this.registeredPeers.containsKey(memberId);
                 }
-                String warning =
-                        isRegisteredPeer
-                                ? "request sent was ignored by remote peer due to cluster ID"
-                                        + " mismatch"
-                                : "request cluster ID mismatch";
-                warnOnce(memberId, warning, explanation);
+                if (isRegisteredPeer) {
+                    // Deployment scripts match the whole error field.
+                    warnOnce(
+                            memberId,
+                            "request sent was ignored by remote peer due to cluster ID mismatch",
+                            "error",
+                            "cluster ID mismatch",
+                            "reason",
+                            explanation);
+                } else {
+                    warnOnce(memberId, "request cluster ID mismatch", "error", explanation);
+                }
             } else {
                 warnOnce(memberId, explanation);
             }

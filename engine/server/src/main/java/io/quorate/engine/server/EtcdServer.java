@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import io.quorate.engine.server.network.ClientSockets;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
@@ -38,8 +39,8 @@ import java.util.concurrent.CompletableFuture;
  * shuts them down in order. A Dagger component constructs them. {@code bin/etcd} adds only a
  * command line.
  *
- * <p>Start-up validates the data directory, probes the listen addresses, opens storage, starts the
- * node and binds the peer and client listeners. Once the member has published its attributes to the
+ * <p>Start-up validates the data directory, probes the listen addresses, opens storage, binds the
+ * client sockets, and starts the node and the listeners. Once the member has published its attributes to the
  * cluster, it serves clients and {@link #ready} completes. Shutdown runs in reverse order.
  * Thread-safe.
  */
@@ -51,6 +52,7 @@ public final class EtcdServer implements AutoCloseable {
     private final PeerHttpServer peerHttp;
     private final PeerNetwork peerNetwork;
     private final Stores stores;
+    private final ClientSockets clientSockets;
     private final Node node;
     private final ClientListeners clientListeners;
 
@@ -62,6 +64,7 @@ public final class EtcdServer implements AutoCloseable {
         this.peerNetwork = component.peerNetwork();
         this.stores = StartException.wrapConfigErrors(component::stores);
         defragmentIfNeeded();
+        this.clientSockets = bindClientSockets();
         this.node = startNode(component);
         this.clientListeners = component.clientListeners();
     }
@@ -80,7 +83,17 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    /** Starts the Raft node, and closes the stores if that fails. */
+    /** Binds the client sockets, and closes the stores if that fails. */
+    private ClientSockets bindClientSockets() {
+        try {
+            return ClientSockets.bind(config);
+        } catch (ConfigException e) {
+            stores.closeAll();
+            throw e;
+        }
+    }
+
+    /** Starts the Raft node, and closes the client sockets and the stores if that fails. */
     private Node startNode(ServerComponent component) {
         boolean started = false;
         try {
@@ -95,7 +108,10 @@ public final class EtcdServer implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw new ConfigException(e.getMessage(), e);
         } finally {
-            if (!started) stores.closeAll();
+            if (!started) {
+                clientSockets.close();
+                stores.closeAll();
+            }
         }
     }
 
@@ -149,7 +165,7 @@ public final class EtcdServer implements AutoCloseable {
                 MemberDescriptor.of(config).update(MemberLayout.of(config));
             }
             server.servePeers(component.routes());
-            server.clientListeners.bind();
+            server.clientListeners.start(server.clientSockets);
         } catch (RuntimeException | Error e) {
             server.close();
             throw e;
@@ -218,6 +234,7 @@ public final class EtcdServer implements AutoCloseable {
         try {
             clientListeners.close();
         } finally {
+            clientSockets.close();
             try {
                 node.close();
             } finally {

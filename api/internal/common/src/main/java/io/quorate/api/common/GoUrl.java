@@ -75,6 +75,15 @@ public record GoUrl(
         return parse(text.contains("://") ? text : "//" + text.replace("%", ESCAPED_PERCENT));
     }
 
+    /**
+     * Adds a port to a {@code host} or {@code scheme://host} endpoint that has none. Returns other
+     * text unchanged, including malformed endpoints and Unix domain sockets.
+     */
+    public static String withDefaultPort(String endpoint, int port) {
+        return endpoint.replaceFirst(
+                "^((?:https?://)?(?:\\[[^\\]]+\\]|[^:/\\[]+))(/?)$", "$1:" + port + "$2");
+    }
+
     /** Returns whether Go's {@code net.SplitHostPort} accepts {@link #hostPort()}. */
     public boolean splitsIntoHostAndPort() {
         return hostPort.endsWith(":" + port)

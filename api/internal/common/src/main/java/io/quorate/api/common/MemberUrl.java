@@ -139,6 +139,13 @@ public final class MemberUrl {
         return scheme.equals("https") || scheme.equals("unixs");
     }
 
+    /** Returns whether both URLs name the same socket, with or without TLS. Port 0 names none. */
+    public boolean isSameSocket(MemberUrl other) {
+        return (isUnixSocket() || port() != 0)
+                && isUnixSocket() == other.isUnixSocket()
+                && hostPort().equals(other.hostPort());
+    }
+
     /** Returns whether this is the URL of a Unix domain socket. */
     public boolean isUnixSocket() {
         return scheme.startsWith("unix");

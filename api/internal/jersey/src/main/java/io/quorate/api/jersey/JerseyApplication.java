@@ -38,14 +38,24 @@ final class JerseyApplication {
     private static final ResponseHead BAD_REQUEST =
             new ResponseHead(400, HeaderFields.of("Content-Type", "text/plain; charset=utf-8"));
 
-    private final ResourceConfig config;
-    private final ApplicationHandler applicationHandler;
-    private final FastPath fastPath;
+    private final ResourceSet resources;
+    private volatile @Nullable ApplicationHandler applicationHandler;
 
     JerseyApplication(ResourceSet resources) {
-        this.config = createResourceConfig(resources);
-        this.applicationHandler = new ApplicationHandler(config);
-        this.fastPath = resources.fastPath();
+        this.resources = resources;
+    }
+
+    /** Returns Jersey's handler. The first call takes about a second; the fast path makes none. */
+    ApplicationHandler jersey() {
+        ApplicationHandler current = applicationHandler;
+        return current == null ? initializeJersey() : current;
+    }
+
+    private synchronized ApplicationHandler initializeJersey() {
+        if (applicationHandler == null) {
+            applicationHandler = new ApplicationHandler(createResourceConfig(resources));
+        }
+        return applicationHandler;
     }
 
     private static ResourceConfig createResourceConfig(ResourceSet resources) {
@@ -91,7 +101,7 @@ final class JerseyApplication {
      */
     Optional<StreamingBody> handle(RawRequest rawRequest, HttpResponseWriter response) {
         try {
-            if (fastPath.tryHandle(rawRequest, response)) return Optional.empty();
+            if (resources.fastPath().tryHandle(rawRequest, response)) return Optional.empty();
         } catch (RuntimeException e) {
             JerseyResponseWriter.sendInternalError(response, e);
             return Optional.empty();
@@ -117,14 +127,14 @@ final class JerseyApplication {
                         request.method(),
                         AnonymousSecurityContext.INSTANCE,
                         new MapPropertiesDelegate(),
-                        config);
+                        jersey().getConfiguration());
         request.forEachHeader(containerRequest::header);
         containerRequest.setProperty(RawRequest.PROPERTY, rawRequest);
         containerRequest.setEntityStream(new ByteArrayInputStream(rawRequest.body()));
         JerseyResponseWriter writer =
                 new JerseyResponseWriter(response, request.method().equals("HEAD"));
         containerRequest.setWriter(writer);
-        applicationHandler.handle(containerRequest);
+        jersey().handle(containerRequest);
         return writer.streamingBody();
     }
 

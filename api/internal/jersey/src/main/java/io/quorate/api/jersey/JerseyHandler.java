@@ -12,8 +12,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Serves Jakarta REST resources under a path prefix. The resources are obtained, and Jersey's
- * classes are loaded, only when the first request arrives. Thread-safe.
+ * Serves Jakarta REST resources under a path prefix. The resources are obtained when the first
+ * request arrives, and Jersey is loaded for the first one that the fast path declines. Thread-safe.
  */
 public final class JerseyHandler implements HttpHandler {
     private final String pathPrefix;
@@ -36,6 +36,11 @@ public final class JerseyHandler implements HttpHandler {
         this.pathPrefix = pathPrefix;
         this.bodyLimit = bodyLimit;
         this.resourcesSupplier = resourcesSupplier;
+    }
+
+    /** Loads the resources and Jersey now, so that no request waits for them. */
+    public void preload() {
+        application().jersey();
     }
 
     @Override

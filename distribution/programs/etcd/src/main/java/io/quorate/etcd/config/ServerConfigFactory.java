@@ -318,6 +318,9 @@ public final class ServerConfigFactory {
     }
 
     private void warnAboutIgnoredFlags() {
+        for (String gate : FeatureGates.ignored(featureGates())) {
+            log.warn("feature gate has no effect in this release", "feature-gate", gate);
+        }
         if (values.isSet("max-snapshots")) {
             log.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
         }

@@ -1,5 +1,6 @@
 package io.quorate.etcd.flags;
 
+import java.util.StringJoiner;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.http.server.ConfigException;
@@ -31,39 +32,41 @@ public final class FeatureGates {
     private static final Set<String> BETA_GATES =
             Set.of("AllBeta", "FastLeaseKeepAlive", "TxnModeWriteWithSharedBuffer");
 
-    /** Gates that this release implements. The others are accepted only at their default. */
-    private static final Set<String> SUPPORTED_GATES =
+    /** Gates that select between implementations within etcd, or features that are missing here. */
+    private static final Set<String> NO_EFFECT_GATES =
             Set.of(
-                    "CompactHashCheck",
-                    "InitialCorruptCheck",
-                    "LeaseCheckpoint",
-                    "LeaseCheckpointPersist");
+                    "FastLeaseKeepAlive",
+                    "PriorityRequest",
+                    "SetMemberLocalAddr",
+                    "StopGRPCServiceOnDefrag",
+                    "TxnModeWriteWithSharedBuffer");
 
     private FeatureGates() {}
 
     /**
-     * Rejects unsupported gates and invalid combinations.
+     * Rejects the combinations that etcd rejects.
      *
      * @param flagValue a syntactically valid flag value
      */
     public static void validate(String flagValue) {
-        for (String gate : nonDefaultGates(flagValue).keySet()) {
-            if (!SUPPORTED_GATES.contains(gate)) {
-                throw new ConfigException(
-                        "feature gate "
-                                + gate
-                                + " is not supported by this release yet; remove it or keep its"
-                                + " default ("
-                                + DEFAULTS.get(gate)
-                                + ")");
-            }
-        }
         if (isEnabled("LeaseCheckpointPersist", flagValue)
                 && !isEnabled("LeaseCheckpoint", flagValue)) {
             throw new ConfigException(
                     "enabling feature gate LeaseCheckpointPersist requires enabling feature gate"
                             + " LeaseCheckpoint");
         }
+    }
+
+    /**
+     * Returns the gates that differ from their default but have no effect, sorted by name.
+     *
+     * @param flagValue a syntactically valid flag value
+     */
+    public static List<String> ignored(String flagValue) {
+        return NO_EFFECT_GATES.stream()
+                .filter(gate -> isEnabled(gate, flagValue) != isEnabled(gate, ""))
+                .sorted()
+                .toList();
     }
 
     /**
@@ -82,23 +85,19 @@ public final class FeatureGates {
         return BETA_GATES.contains(gate) ? "BETA" : "ALPHA";
     }
 
-    /**
-     * Returns the gates that differ from their default as sorted, comma-separated pairs; empty if
-     * there are none.
-     */
+    /** Returns the settings as sorted, comma-separated pairs, without those that change nothing. */
     public static String normalize(String flagValue) {
-        StringBuilder result = new StringBuilder();
-        nonDefaultGates(flagValue)
-                .forEach((gate, enabled) ->
-                        result.append(result.isEmpty() ? "" : ",")
-                                .append(gate)
-                                .append('=')
-                                .append(enabled));
+        Map<String, Boolean> settings = parse(flagValue);
+        StringJoiner result = new StringJoiner(",");
+        settings.forEach((gate, enabled) -> {
+            boolean isRedundant = !gate.equals("AllBeta") && enabled == implicitValue(gate, settings);
+            if (!isRedundant) result.add(gate + "=" + enabled);
+        });
         return result.toString();
     }
 
-    private static TreeMap<String, Boolean> nonDefaultGates(String flagValue) {
-        TreeMap<String, Boolean> gates = new TreeMap<>();
+    private static Map<String, Boolean> parse(String flagValue) {
+        Map<String, Boolean> settings = new TreeMap<>();
         for (String part : flagValue.split(",")) {
             if (part.isBlank()) continue;
             int equalsIndex = part.indexOf('=');
@@ -109,10 +108,9 @@ public final class FeatureGates {
                 throw new InvalidValueException("unrecognized feature gate: " + gate);
             }
             // The last value of a repeated gate wins, as in etcd.
-            gates.remove(gate);
-            if (enabled != DEFAULTS.get(gate)) gates.put(gate, enabled);
+            settings.put(gate, enabled);
         }
-        return gates;
+        return settings;
     }
 
     /**
@@ -121,8 +119,15 @@ public final class FeatureGates {
      * @param flagValue a syntactically valid flag value
      */
     public static boolean isEnabled(String gate, String flagValue) {
-        return nonDefaultGates(flagValue)
-                .getOrDefault(gate, Objects.requireNonNull(DEFAULTS.get(gate), gate));
+        Map<String, Boolean> settings = parse(flagValue);
+        return settings.getOrDefault(gate, implicitValue(gate, settings));
+    }
+
+    /** Returns the value of a gate that is not set: that of AllAlpha or AllBeta, or its default. */
+    private static boolean implicitValue(String gate, Map<String, Boolean> settings) {
+        boolean defaultValue = Objects.requireNonNull(DEFAULTS.get(gate), gate);
+        String group = BETA_GATES.contains(gate) ? "AllBeta" : "AllAlpha";
+        return gate.equals(group) ? defaultValue : settings.getOrDefault(group, defaultValue);
     }
 
     private static boolean parseEnabled(String gate, String value) {

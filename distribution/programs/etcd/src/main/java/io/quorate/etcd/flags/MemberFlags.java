@@ -294,8 +294,8 @@ final class MemberFlags {
                             Support.SUPPORTED,
                             "Feature gates for experimental features, for example A=true,B=false.",
                             "CompactHashCheck, InitialCorruptCheck, LeaseCheckpoint and"
-                                    + " LeaseCheckpointPersist are supported; the other gates are"
-                                    + " accepted only at their default."),
+                                    + " LeaseCheckpointPersist are supported; etcd's other gates"
+                                    + " are accepted and have no effect."),
                     ServerFlag.of(
                             "config-file",
                             Section.MEMBER,

@@ -39,14 +39,18 @@ public final class ParsedFlags {
     }
 
     /**
-     * Sets a flag. The last value wins, except for plugin settings, which accumulate.
+     * Sets a flag. The last value wins, except for plugin settings and feature gates, which accumulate.
      *
      * @throws io.quorate.api.common.InvalidValueException if the value is invalid for the flag's
      *     type
      */
     public void set(ServerFlag flag, String text) {
         flag.type().canonicalize(text);
-        explicitValues.put(flag.name(), text);
+        explicitValues.merge(
+                flag.name(),
+                text,
+                (earlier, later) ->
+                        flag.type() == Type.FEATURE_GATES ? earlier + "," + later : later);
         if (flag.type() == Type.SETTINGS && !text.isEmpty()) {
             int dotIndex = text.indexOf('.');
             int equalsIndex = text.indexOf('=');

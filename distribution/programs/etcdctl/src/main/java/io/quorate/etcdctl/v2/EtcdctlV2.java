@@ -1,5 +1,7 @@
 package io.quorate.etcdctl.v2;
 
+import io.quorate.cli.flag.UsageException;
+import java.util.Set;
 import io.quorate.api.proto.EtcdRelease;
 import io.quorate.cli.Command;
 import io.quorate.cli.flag.Flag;
@@ -12,11 +14,42 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The v2 command-line client that etcd shipped up to 3.5. No class of this package is loaded unless
- * {@code ETCDCTL_API=2} is set.
+ * The v2 command-line client that etcd shipped up to 3.5.
  */
 public final class EtcdctlV2 {
+    private static final Set<String> V2_ONLY_COMMANDS =
+            Set.of("backup", "cluster-health", "exec-watch", "ls", "mk", "mkdir", "rm", "rmdir", "set", "setdir", "update", "updatedir");
+
+    /**
+     * Commands of both APIs that a v2-only flag turns into v2 commands. The auth commands are not
+     * among them: a misspelled flag must not enable v2 authentication instead of v3's.
+     */
+    private static final Set<String> SHARED_COMMANDS = Set.of("get", "member", "watch");
+
+    private static final Set<String> SHARED_FLAGS =
+            Set.of("--debug", "--discovery-srv", "--endpoints", "--insecure-discovery");
+
     private EtcdctlV2() {}
+
+    /**
+     * Returns whether a command line is meaningful only for the v2 API.
+     *
+     * @param args the arguments after the program name, as byte strings
+     */
+    public static boolean isV2Only(List<String> args) {
+        V2FlagParser.Result parsed;
+        try {
+            parsed = new V2FlagParser(List.of(GLOBAL_FLAGS)).parse(args);
+        } catch (UsageException e) {
+            return false;
+        }
+        if (parsed.remainingArgs().isEmpty()) return false;
+        String command = parsed.remainingArgs().getFirst();
+        return V2_ONLY_COMMANDS.contains(command)
+                || SHARED_COMMANDS.contains(command)
+                        && parsed.flags().stream()
+                                .anyMatch(flag -> !SHARED_FLAGS.contains(flag.split("=", 2)[0]));
+    }
 
     /**
      * Runs one command line.

@@ -54,6 +54,7 @@ final class HttpExchange {
             V2Request v2Request,
             String authorization,
             ClientTlsConfig tls,
+            Duration connectTimeout,
             Deadline headerDeadline,
             Deadline bodyDeadline)
             throws SocketTimeoutException, V2Exception {
@@ -65,7 +66,7 @@ final class HttpExchange {
                     Stage.RECEIVED, Latin1Strings.encodeUtf8(String.valueOf(e.getMessage())));
         }
         TlsLayer tlsLayer = TlsLayer.of(tls::context, tls.serverName());
-        try (var client = new HttpClient(tlsLayer, timeRemaining(headerDeadline), 1)) {
+        try (var client = new HttpClient(tlsLayer, connectTimeout, 1)) {
             Request request =
                     Request.of(
                                     v2Request.method(),

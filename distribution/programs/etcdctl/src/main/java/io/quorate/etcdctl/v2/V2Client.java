@@ -31,8 +31,12 @@ final class V2Client {
     private final Options options;
     private List<String> endpoints;
 
+    /** Added to the timeouts. Zero after the first request. */
+    private Duration allowance;
+
     V2Client(Options options, List<String> endpoints) {
         this.options = options;
+        this.allowance = options.firstRequestAllowance();
         this.endpoints = shuffled(endpoints);
     }
 
@@ -41,12 +45,14 @@ final class V2Client {
      *
      * @param authorization the value of the {@code Authorization} header, or empty to omit it
      * @param headerTimeout the time to wait for response headers; zero for no limit
+     * @param firstRequestAllowance extends the timeouts of the first request, except for connecting
      * @param debugTerminal the terminal on which to log each request, if any
      */
     record Options(
             String authorization,
             ClientTlsConfig tls,
             Duration headerTimeout,
+            Duration firstRequestAllowance,
             Optional<Terminal> debugTerminal) {
 
         void log(String line) {
@@ -96,7 +102,18 @@ final class V2Client {
      * @param timeout the total time for all attempts
      */
     V2Response send(V2Request request, Duration timeout) throws V2Exception {
-        Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        try {
+            return sendWithFailover(request, deadlineAfter(timeout));
+        } finally {
+            allowance = Duration.ZERO;
+        }
+    }
+
+    private Deadline deadlineAfter(Duration timeout) {
+        return Deadline.after(timeout.plus(allowance).toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private V2Response sendWithFailover(V2Request request, Deadline deadline) throws V2Exception {
         List<V2Exception> failures = new ArrayList<>();
         for (String endpoint : List.copyOf(endpoints)) {
             try {
@@ -139,14 +156,14 @@ final class V2Client {
         Deadline headerDeadline =
                 request.isWatch() || options.headerTimeout().isZero()
                         ? deadline
-                        : Deadline.after(options.headerTimeout().toNanos(), TimeUnit.NANOSECONDS)
-                                .minimum(deadline);
+                        : deadlineAfter(options.headerTimeout()).minimum(deadline);
         try {
             return HttpExchange.send(
                     endpoint,
                     request,
                     options.authorization(),
                     options.tls(),
+                    options.headerTimeout().isZero() ? NO_TIMEOUT : options.headerTimeout(),
                     headerDeadline,
                     deadline);
         } catch (SocketTimeoutException e) {

@@ -40,6 +40,12 @@ final class V2Context {
 
     private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
 
+    /**
+     * Extends the default timeouts of the first request, during which this program loads its HTTP
+     * and TLS classes, and a member may load its v2 API.
+     */
+    private static final Duration WARM_UP_ALLOWANCE = Duration.ofSeconds(15);
+
     private final Invocation invocation;
     private final FlagValues flags;
 
@@ -103,9 +109,11 @@ final class V2Context {
         List<String> endpoints = endpoints();
         Optional<Terminal> debugTerminal =
                 flags.getBoolean("debug") ? Optional.of(terminal()) : Optional.empty();
+        boolean defaultTimeouts = !flags.isSet("timeout") && !flags.isSet("total-timeout");
         return new V2Client(
                 new Options(
-                        authorization(), tlsConfig(), flags.getDuration("timeout"), debugTerminal),
+                        authorization(), tlsConfig(), flags.getDuration("timeout"),
+                        defaultTimeouts ? WARM_UP_ALLOWANCE : Duration.ZERO, debugTerminal),
                 endpoints);
     }
 

@@ -77,6 +77,26 @@ final class EtcdctlV2Test {
         assertEquals(message + "\n", err());
     }
 
+    @ParameterizedTest
+    @Tag("CT-04")
+    @CsvSource({
+        "set /message Hello, true",
+        "--endpoints http://a:1 ls --recursive, true",
+        "cluster-health, true",
+        "--output=json get foo, true",
+        "--no-sync -C http://a:1 member list, true",
+        "get /message, false",
+        "--endpoints=a:1 --debug member list, false",
+        "--endpoints set get foo, false",
+        "put set ls, false",
+        "--cacert ca.pem ls, false",
+        "--ca-file ca.pem auth enable, false",
+        "-u root:pw user add alice, false"
+    })
+    void onlyCommandLinesThatV3RejectsSelectV2(String line, boolean v2) {
+        assertEquals(v2, EtcdctlV2.isV2Only(List.of(line.split(" "))));
+    }
+
     @Test
     @Tag("C2-02")
     void requestsGoToAdvertisedClientUrls() {

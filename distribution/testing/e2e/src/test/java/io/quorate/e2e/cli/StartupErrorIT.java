@@ -130,13 +130,13 @@ public final class StartupErrorIT {
     }
 
     @Test
-    void unsupportedFeatureGateIsRejected() throws IOException {
+    void inconsistentFeatureGatesAreRejected() throws IOException {
         assertStartFails(
                 Binaries.quorate(),
                 1,
-                "feature gate PriorityRequest is not supported by this release yet;",
+                "requires enabling feature gate LeaseCheckpoint",
                 Map.of(),
-                List.of("--feature-gates=PriorityRequest=true"));
+                List.of("--feature-gates=LeaseCheckpointPersist=true"));
     }
 
     @Test
@@ -267,9 +267,9 @@ public final class StartupErrorIT {
         assertStartFails(
                 Binaries.quorate(),
                 1,
-                "is not supported by this release yet",
+                "requires enabling feature gate LeaseCheckpoint",
                 Map.of(),
-                List.of(dataDirFlag, "--feature-gates=PriorityRequest=true"));
+                List.of(dataDirFlag, "--feature-gates=LeaseCheckpointPersist=true"));
         assertEquals(before, checksums(member.dataDir()));
         member.start();
         assertEquals(List.of("a", "b"), listKeys(member));

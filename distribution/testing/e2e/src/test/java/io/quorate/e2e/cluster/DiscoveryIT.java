@@ -1,5 +1,6 @@
 package io.quorate.e2e.cluster;
 
+import io.quorate.e2e.framework.Certificates;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -125,7 +126,6 @@ final class DiscoveryIT {
     @Tag("DS-08")
     @Tag("DS-09")
     @Tag("SD-11")
-    @Tag("SD-12")
     void v2DiscoveryHostedByEtcd() throws Exception {
         Member service = members.start("service", Binaries.etcd34(), "--enable-v2");
         String discoveryUrl = "http://" + service.endpoint() + "/v2/keys/discovery/test-token";
@@ -138,6 +138,35 @@ final class DiscoveryIT {
         assertSameClusterId(
                 members.create("etcd", Binaries.etcd34(), "--logger=zap"),
                 "--discovery=" + discoveryUrl);
+    }
+
+    /** The service has a certificate of a private CA, which the members trust as a system root. */
+    @Test
+    @Tag("SD-11")
+    @Tag("SD-12")
+    void v2DiscoveryHostedByQuorateOverHttps() throws Exception {
+        Certificates certificates = new Certificates(members.newDirectory("keys"));
+        certificates.issue("service");
+        Member service =
+                members.create("service", Binaries.quorate(), "--enable-v2",
+                                "--cert-file=" + certificates.certificate("service"),
+                                "--key-file=" + certificates.key("service"))
+                        .withTls();
+        service.start();
+        String url = "https://localhost:%d/v2/keys/discovery/6c007a14875d53d9bf0ef5a6fc0257c817f0fb83".formatted(service.clientPort());
+        List<String> setClusterSize =
+                List.of("curl", "-fsS", "--cacert", certificates.ca(), "-X", "PUT", url + "/_config/size", "-d", "value=1");
+        assertEquals("", Exec.run(setClusterSize, Map.of(), "").stderr());
+
+        Member member =
+                members.create("infra0", Binaries.quorate(), "--name=infra0", "--discovery", url)
+                        .asClusterMember()
+                        .withEnv("SSL_CERT_FILE", certificates.ca());
+        member.start();
+
+        List<String> listRegistrations = List.of("curl", "-fsS", "--cacert", certificates.ca(), url);
+        String registrations = Exec.run(listRegistrations, Map.of(), "").stdout();
+        assertTrue(registrations.contains("infra0=" + member.peerUrl()), registrations);
     }
 
     /**

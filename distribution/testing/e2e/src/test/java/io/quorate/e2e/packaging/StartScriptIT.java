@@ -1,5 +1,7 @@
 package io.quorate.e2e.packaging;
 
+import org.junit.jupiter.api.io.TempDir;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -193,6 +195,44 @@ final class StartScriptIT {
 
         assertTrue(firstOptions.get(0).startsWith("-XX:AOTCache="), firstOptions::toString);
         assertFalse(firstOptions.get(1).startsWith("-XX:AOTCache="), firstOptions::toString);
+    }
+
+    /** The JDK is a script, as above. The service user has neither the owner's JAVA_HOME nor umask. */
+    @Test
+    void anotherUserUsesTheOwnersAotCacheOrRecordsAPrivateOne(@TempDir Path home) {
+        assumeTrue(shell("id -u", Map.of()).equals("0\n"), "changing the user requires root");
+        String script =
+                """
+                cd "$2"
+                mkdir -p lib jdk/bin user
+                chown 65534 user
+                cp -r "$1/bin" .
+                : >lib/only-1.jar
+                echo 'JAVA_VERSION="25"' >jdk/release
+                cat >jdk/bin/java <<'END'
+                #!/bin/sh
+                for option; do case $option in -XX:AOTCacheOutput=*) : >"${option#*=}" ;; esac; done
+                echo "$1"
+                END
+                chmod -R a+rX . && chmod +x jdk/bin/java
+                export JAVA_HOME="$PWD/jdk" QUORATE_AOT= HOME="$PWD/user" XDG_CACHE_HOME=
+                as_user='setpriv --reuid=65534 --regid=65534 --clear-groups env'
+                umask 077
+
+                $as_user QUORATE_AOT=record bin/etcd
+                $as_user bin/etcd
+                bin/etcd | grep -c AOTCache= || true
+                QUORATE_AOT=record bin/etcd
+                $as_user JAVA_HOME= bin/etcd
+                """;
+
+        assertEquals(
+                """
+                -XX:AOTCache=HOME/user/.cache/quorateHOME/etcd.aot
+                0
+                -XX:AOTCache=HOME/lib/etcd.aot
+                """,
+                shell(script, Map.of(), Binaries.home(), home).replace(home.toString(), "HOME"));
     }
 
     @Test

@@ -357,7 +357,7 @@ public record ServerConfig(
             requireBindable(listenClientHttp);
             requireBindable(listenMetrics);
             for (MemberUrl url : listenClientHttp) {
-                if (listenClient.stream().noneMatch(other -> sameSocket(url, other))) continue;
+                if (listenClient.stream().noneMatch(url::isSameSocket)) continue;
                 throw new ConfigException(
                         "cannot bind both --listen-client-urls and --listen-client-http-urls on the"
                                 + " same url "
@@ -402,13 +402,6 @@ public record ServerConfig(
                 }
                 throw new ConfigException("expected IP in URL for binding (" + url.text() + ")");
             }
-        }
-
-        private static boolean sameSocket(MemberUrl first, MemberUrl second) {
-            boolean fixedAddress = first.isUnixSocket() || first.port() != 0;
-            return fixedAddress
-                    && first.isUnixSocket() == second.isUnixSocket()
-                    && first.hostPort().equals(second.hostPort());
         }
 
         private static boolean isIpLiteral(String host) {

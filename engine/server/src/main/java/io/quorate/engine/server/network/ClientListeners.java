@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.http.server.ListenSocket;
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -39,7 +40,7 @@ import java.util.concurrent.TimeoutException;
  * --listen-client-http-urls} is set.
  *
  * <p>The listeners are bound during start-up. Client requests wait until the member has joined its
- * cluster; the metrics listeners respond immediately. Thread-safe; {@link #bind} and {@link #close}
+ * cluster; the metrics listeners respond immediately. Thread-safe; {@link #start} and {@link #close}
  * block the other methods.
  */
 @Singleton
@@ -68,7 +69,7 @@ public final class ClientListeners implements AutoCloseable {
     private final MetricRegistry metrics;
     private final ServerLifecycle lifecycle;
 
-    // Guarded by this. Filled by bind() and released by close().
+    // Guarded by this. Filled by start() and released by close().
     private final List<HttpListener> clientListeners = new ArrayList<>();
     private final List<HttpListener> httpOnlyListeners = new ArrayList<>();
     private final List<HttpListener> metricsListeners = new ArrayList<>();
@@ -95,21 +96,21 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /**
-     * Binds all listeners. Does nothing if the server is shutting down.
+     * Serves the client sockets, and binds the metrics listeners. Does nothing if the server is
+     * shutting down.
      *
      * @throws ConfigException if an address cannot be bound; earlier ones remain bound
      */
-    public synchronized void bind() {
+    public synchronized void start(ClientSockets sockets) {
         if (lifecycle.isClosing()) return;
-        ServerConfig.Addresses addresses = config.addresses();
-        for (MemberUrl url : addresses.listenMetrics()) {
+        for (MemberUrl url : config.addresses().listenMetrics()) {
             metricsListeners.add(startMetricsListener(url));
         }
-        for (MemberUrl url : addresses.listenClient()) {
-            clientListeners.add(startClientListener(url));
+        for (ListenSocket socket : sockets.client()) {
+            clientListeners.add(startClientListener(socket));
         }
-        for (MemberUrl url : addresses.listenClientHttp()) {
-            httpOnlyListeners.add(startHttpOnlyListener(url));
+        for (ListenSocket socket : sockets.httpOnly()) {
+            httpOnlyListeners.add(startHttpOnlyListener(socket));
         }
     }
 
@@ -120,24 +121,26 @@ public final class ClientListeners implements AutoCloseable {
     public synchronized void logReady() {
         LOG.log(INFO, "ready to serve client requests");
         String protocols = httpOnlyListeners.isEmpty() ? "grpc+http" : "grpc";
-        for (HttpListener listener : clientListeners) logServingTraffic(listener, protocols);
-        for (HttpListener listener : httpOnlyListeners) logServingTraffic(listener, "http");
+        for (MemberUrl url : urlsOf(clientListeners)) logServingTraffic(url, protocols);
+        for (MemberUrl url : urlsOf(httpOnlyListeners)) logServingTraffic(url, "http");
     }
 
-    /** Returns the gRPC URLs, with ephemeral ports resolved. Empty before {@link #bind}. */
+    /** Returns the gRPC URLs, with ephemeral ports resolved. Empty before {@link #start}. */
     public synchronized List<MemberUrl> boundUrls() {
-        List<MemberUrl> urls = new ArrayList<>();
-        for (HttpListener listener : clientListeners) urls.add(listener.boundUrl());
-        return List.copyOf(urls);
+        return urlsOf(clientListeners);
+    }
+
+    private static List<MemberUrl> urlsOf(List<HttpListener> listeners) {
+        return listeners.stream().flatMap(listener -> listener.boundUrls().stream()).toList();
     }
 
     /** Starts a gRPC listener, which also serves HTTP unless there are separate HTTP listeners. */
-    private HttpListener startClientListener(MemberUrl url) {
+    private HttpListener startClientListener(ListenSocket socket) {
         HttpRouting.Builder routing = HttpRouting.builder();
         boolean serveHttp = config.addresses().listenClientHttp().isEmpty();
         if (serveHttp) services.addClientRoutes(routing);
         return listen(
-                url,
+                socket,
                 tls.client(),
                 routing,
                 serveHttp ? Optional.of(services.httpHandler()) : Optional.empty(),
@@ -146,11 +149,11 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     /** Starts a listener that serves only HTTP. */
-    private HttpListener startHttpOnlyListener(MemberUrl url) {
+    private HttpListener startHttpOnlyListener(ListenSocket socket) {
         HttpRouting.Builder routing = HttpRouting.builder();
         services.addClientRoutes(routing);
         return listen(
-                url,
+                socket,
                 tls.client(),
                 routing,
                 Optional.of(services.httpHandler()),
@@ -166,7 +169,7 @@ public final class ClientListeners implements AutoCloseable {
      * @param servingGate connections wait until this completes
      */
     private HttpListener listen(
-            MemberUrl url,
+            ListenSocket socket,
             Optional<TlsContexts> tlsContexts,
             HttpRouting.Builder routing,
             Optional<HttpHandler> handler,
@@ -175,11 +178,10 @@ public final class ClientListeners implements AutoCloseable {
         TrafficListener traffic =
                 grpcServices.isEmpty() ? TrafficListener.NONE : new ClientTrafficMetrics(metrics);
         return HttpListener.start(
-                url,
+                socket,
                 routing,
                 handler,
                 tlsContexts,
-                config.hostOptions().reusePort(),
                 memory,
                 listener -> {
                     listener.maxTcpConnections(connectionsPerListener());
@@ -202,14 +204,14 @@ public final class ClientListeners implements AutoCloseable {
                         + addresses.listenMetrics().size());
     }
 
-    private static void logServingTraffic(HttpListener listener, String traffic) {
-        boolean secure = listener.boundUrl().isSecure();
+    private static void logServingTraffic(MemberUrl url, String traffic) {
+        boolean secure = url.isSecure();
         LOG.log(
                 secure ? INFO : WARNING,
                 secure
                         ? "serving client traffic securely"
                         : "serving client traffic insecurely; this is strongly discouraged!",
-                LogFields.of("traffic", traffic, "address", listener.boundUrl().hostPort()));
+                LogFields.of("traffic", traffic, "address", url.hostPort()));
     }
 
     private GrpcServerSettings connectionSettings() {
@@ -236,7 +238,7 @@ public final class ClientListeners implements AutoCloseable {
         services.addMetricsRoutes(routing);
         HttpListener listener =
                 listen(
-                        url,
+                        ListenSocket.bind(url, config.hostOptions().reusePort()),
                         tls.client().map(TlsContexts::withClientAddressCheck),
                         routing,
                         Optional.of(HttpHandler.NONE),

@@ -83,8 +83,10 @@ public final class HttpExtensions {
                     extension.allowsCors()
                             ? new CorsFilter(config.http().corsOrigins(), hostNames())
                             : CorsFilter.sameOriginOnly(hostNames());
+            boolean explicit = config.http().extensions().enabled().containsKey(extension.name());
+            HttpHandler handler = explicit ? extension.openEagerly(host) : extension.open(host);
             combinedHandler =
-                    new FilteredHttpHandler(extension.open(host), hostFilter, cors)
+                    new FilteredHttpHandler(handler, hostFilter, cors)
                             .orElse(combinedHandler);
         }
         return combinedHandler;

@@ -1,5 +1,8 @@
 package io.quorate.engine.server.network;
 
+import static java.lang.System.Logger.Level.WARNING;
+import static java.lang.System.Logger.Level.INFO;
+import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
@@ -9,8 +12,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Exports the transport's counters under etcd's metric names. */
+/**
+ * Exports the transport's counters under etcd's metric names. Also logs connections with etcd's
+ * messages, whatever the transport, because deployment scripts wait for them.
+ */
 final class PeerMetrics implements TransportMetrics {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
     private static final double[] ROUND_TRIP_BUCKETS = Histogram.exponentialBuckets(0.0001, 2, 16);
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -92,11 +99,14 @@ final class PeerMetrics implements TransportMetrics {
     @Override
     public void connected(long to) {
         setActiveConnections(to, 1);
+        LOG.log(INFO, "peer became active", LogFields.of("peer-id", hex(to)));
+        LOG.log(INFO, "established TCP streaming connection with remote peer", streamFields(to));
     }
 
     @Override
     public void disconnected(long to) {
         setActiveConnections(to, 0);
+        LOG.log(WARNING, "lost TCP streaming connection with remote peer", streamFields(to));
         metrics.counter(
                         "etcd_network_disconnected_peers_total",
                         "The total number of disconnected peers.",
@@ -105,6 +115,10 @@ final class PeerMetrics implements TransportMetrics {
                         "Remote",
                         hex(labelId(to)))
                 .increment();
+    }
+
+    private Map<String, Object> streamFields(long peer) {
+        return LogFields.of("local-member-id", localId, "remote-peer-id", hex(peer));
     }
 
     private void setActiveConnections(long peer, int connections) {

@@ -41,29 +41,26 @@ public final class HttpListener implements AutoCloseable {
     /** The maximum time that a client may take to send a request head. */
     public static final Duration READ_HEADER_TIMEOUT = Duration.ofMinutes(5);
 
-    /** The bound URL. */
-    private final MemberUrl url;
-
+    private final ListenSocket listenSocket;
     private final ConnectionAcceptor acceptor;
     private final ReadHeaderTimeout headerTimeout;
     private final Router router;
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     private HttpListener(
-            MemberUrl url,
-            ServerSocketChannel serverSocket,
+            ListenSocket listenSocket,
             WebServerConfig config,
             ProtocolSelector protocols,
             Router router,
             ReadHeaderTimeout headerTimeout,
             ServerMemory memory) {
-        this.url = url;
+        this.listenSocket = listenSocket;
         this.router = router;
         this.headerTimeout = headerTimeout;
         var listenerContext = new StreamHttpServer.DefaultListenerContext(config, executor);
         this.acceptor =
                 new ConnectionAcceptor(
-                        serverSocket,
+                        listenSocket.channel(),
                         config,
                         protocols,
                         socket -> new StreamConnectionContext(socket, listenerContext, router),
@@ -78,37 +75,7 @@ public final class HttpListener implements AutoCloseable {
      * @throws ConfigException with etcd's message, if an address cannot be bound
      */
     public static void checkBindable(List<MemberUrl> urls, boolean reusePort) {
-        for (MemberUrl url : urls) {
-            try {
-                if (url.isUnixSocket()) {
-                    checkUnixSocketBindable(url.socketPath());
-                } else {
-                    checkPortBindable(url.address(), reusePort);
-                }
-            } catch (IOException e) {
-                throw bindError(url, e);
-            }
-        }
-    }
-
-    private static void checkPortBindable(InetSocketAddress address, boolean reusePort)
-            throws IOException {
-        try (ServerSocket socket = new ServerSocket()) {
-            if (reusePort) socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
-            socket.bind(address);
-        }
-    }
-
-    /**
-     * Verifies that a Unix domain socket can be bound. As in etcd, a socket file left by an earlier
-     * process is deleted.
-     */
-    private static void checkUnixSocketBindable(Path file) throws IOException {
-        try (ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-            Files.deleteIfExists(file);
-            socket.bind(UnixDomainSocketAddress.of(file));
-        }
-        Files.deleteIfExists(file);
+        for (MemberUrl url : urls) ListenSocket.bind(url, reusePort).close();
     }
 
     /** Starts a listener on which the routing serves all plain HTTP requests. */
@@ -139,23 +106,27 @@ public final class HttpListener implements AutoCloseable {
             Optional<TlsContexts> tls,
             boolean reusePort,
             Consumer<WebServerConfig.Builder> customizer) {
-        return start(url, routing, handler, tls, reusePort, ServerMemory.DEFAULT, customizer);
+        ListenSocket socket = ListenSocket.bind(url, reusePort);
+        try {
+            return start(socket, routing, handler, tls, ServerMemory.DEFAULT, customizer);
+        } catch (RuntimeException e) {
+            socket.close();
+            throw e;
+        }
     }
 
     /**
-     * Starts a listener whose connections are charged to the given memory. Pass the same instance
-     * in the settings of its {@link GrpcEndpoint}.
+     * Starts serving a bound socket, which the returned listener owns. Its connections are charged
+     * to the given memory. Pass the same instance in the settings of its {@link GrpcEndpoint}.
      */
     public static HttpListener start(
-            MemberUrl url,
+            ListenSocket socket,
             HttpRouting.Builder routing,
             Optional<HttpHandler> handler,
             Optional<TlsContexts> tls,
-            boolean reusePort,
             ServerMemory memory,
             Consumer<WebServerConfig.Builder> customizer) {
-        return start(
-                url, routing, handler, tls, reusePort, memory, READ_HEADER_TIMEOUT, customizer);
+        return start(socket, routing, handler, tls, memory, READ_HEADER_TIMEOUT, customizer);
     }
 
     /**
@@ -164,11 +135,10 @@ public final class HttpListener implements AutoCloseable {
      * @param readHeaderTimeout the maximum time that a client may take to send a request head
      */
     static HttpListener start(
-            MemberUrl url,
+            ListenSocket socket,
             HttpRouting.Builder routing,
             Optional<HttpHandler> handler,
             Optional<TlsContexts> tls,
-            boolean reusePort,
             ServerMemory memory,
             Duration readHeaderTimeout,
             Consumer<WebServerConfig.Builder> customizer) {
@@ -179,52 +149,24 @@ public final class HttpListener implements AutoCloseable {
                         new Http1Selector(httpHandler, headerTimeout, memory)));
         customizer.accept(builder);
         WebServerConfig config = builder.buildPrototype();
+        MemberUrl url = socket.urls().getFirst();
+        boolean acceptsTls = socket.urls().stream().anyMatch(MemberUrl::isSecure);
         ProtocolSelector protocols =
                 new ProtocolSelector(
-                        url.isSecure() ? Optional.of(sslContext(tls)) : Optional.empty(),
+                        acceptsTls ? Optional.of(sslContext(tls)) : Optional.empty(),
+                        !socket.urls().stream().allMatch(MemberUrl::isSecure),
                         url.isUnixSocket() ? url.socketPath().toString() : url.hostPort(),
                         config.connectionSelectors());
         Router router = Router.builder().addRouting(routing).build();
         router.beforeStart();
-        ServerSocketChannel serverSocket = bind(url, reusePort, config.backlog());
-        MemberUrl boundUrl =
-                url.isUnixSocket() || url.port() != 0
-                        ? url
-                        : MemberUrl.of(
-                                url.scheme(), url.host(), serverSocket.socket().getLocalPort());
         HttpListener listener =
-                new HttpListener(
-                        boundUrl, serverSocket, config, protocols, router, headerTimeout, memory);
+                new HttpListener(socket, config, protocols, router, headerTimeout, memory);
         listener.acceptor.start();
         return listener;
     }
 
     private static SSLContext sslContext(Optional<TlsContexts> tls) {
         return tls.orElseThrow().listenerContext("rejected connection on client endpoint");
-    }
-
-    private static ServerSocketChannel bind(MemberUrl url, boolean reusePort, int backlog) {
-        try {
-            ServerSocketChannel socket =
-                    url.isUnixSocket()
-                            ? ServerSocketChannel.open(StandardProtocolFamily.UNIX)
-                            : ServerSocketChannel.open();
-            try {
-                if (url.isUnixSocket()) {
-                    Files.deleteIfExists(url.socketPath());
-                    return socket.bind(UnixDomainSocketAddress.of(url.socketPath()), backlog);
-                }
-                if (reusePort) socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
-                // Unlike the channel, its adapter reports an unresolved host as an IOException.
-                socket.socket().bind(url.address(), backlog);
-                return socket;
-            } catch (IOException e) {
-                socket.close();
-                throw e;
-            }
-        } catch (IOException e) {
-            throw bindError(url, e);
-        }
     }
 
     static WebServerConfig.Builder webServerBuilder(HttpRouting.Builder routing) {
@@ -242,9 +184,14 @@ public final class HttpListener implements AutoCloseable {
         new StreamHttpServer(HttpRouting.builder(), ServerMemory.UNLIMITED).close();
     }
 
-    /** Returns the bound URL. If port 0 was requested, it has the assigned port. */
+    /** Returns the first bound URL. If port 0 was requested, it has the assigned port. */
     public MemberUrl boundUrl() {
-        return url;
+        return listenSocket.urls().getFirst();
+    }
+
+    /** Returns all bound URLs. There are two if clients may use either TLS or plaintext. */
+    public List<MemberUrl> boundUrls() {
+        return listenSocket.urls();
     }
 
     @Override
@@ -253,47 +200,6 @@ public final class HttpListener implements AutoCloseable {
         router.afterStop();
         headerTimeout.close();
         executor.shutdownNow();
-        if (url.isUnixSocket()) deleteSocketFile();
-    }
-
-    private void deleteSocketFile() {
-        try {
-            Files.deleteIfExists(url.socketPath());
-        } catch (IOException e) {
-            // The next start deletes it, or reports why it cannot.
-        }
-    }
-
-    private static ConfigException bindError(MemberUrl url, IOException failure) {
-        String network = url.isUnixSocket() ? "unix" : "tcp";
-        return new ConfigException(
-                "listen "
-                        + network
-                        + " "
-                        + displayAddress(url)
-                        + ": bind: "
-                        + bindFailureReason(failure),
-                failure);
-    }
-
-    private static String displayAddress(MemberUrl url) {
-        if (url.isUnixSocket() || url.address().isUnresolved()) return url.hostPort();
-        return MemberUrl.hostPort(url.address().getAddress().getHostAddress(), url.port());
-    }
-
-    private static String bindFailureReason(IOException failure) {
-        String message = String.valueOf(failure.getMessage());
-        String reason = message.toLowerCase(Locale.ROOT);
-        if (failure instanceof BindException && reason.startsWith("address already in use")) {
-            return "address already in use";
-        }
-        if (failure instanceof AccessDeniedException || reason.startsWith("permission denied")) {
-            return "permission denied";
-        }
-        if (reason.startsWith("cannot assign requested address")) {
-            return "cannot assign requested address";
-        }
-        // Go reports the kernel's EINVAL for a socket path of more than about a hundred characters.
-        return reason.equals("unix domain path too long") ? "invalid argument" : reason;
+        listenSocket.close();
     }
 }

@@ -37,11 +37,10 @@ final class ConnectionMemoryTest {
     private final List<Socket> sockets = new ArrayList<>();
     private final HttpListener listener =
             HttpListener.start(
-                    MemberUrl.parse("http://127.0.0.1:0"),
+                    ListenSocket.bind(MemberUrl.parse("http://127.0.0.1:0"), false),
                     HttpRouting.builder().get("/", (ignored, response) -> response.send("ok")),
                     Optional.of(new StreamingHandler()),
                     Optional.empty(),
-                    false,
                     memory,
                     config -> {});
 

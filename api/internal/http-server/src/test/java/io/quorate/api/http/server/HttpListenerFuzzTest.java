@@ -90,7 +90,7 @@ class HttpListenerFuzzTest {
     private final ServerConnectionSelector http2Selector =
             new Http2ConnectionSelector(null, Optional.empty());
     private final ProtocolSelector protocolSelector =
-            new ProtocolSelector(Optional.empty(), "", List.of(http1Selector, http2Selector));
+            new ProtocolSelector(Optional.empty(), true, "", List.of(http1Selector, http2Selector));
 
     /**
      * The number of requests that Helidon has routed since the HTTP/1 parser accepted the last one.

@@ -85,12 +85,11 @@ final class HttpListenerTest {
         MemberUrl url = MemberUrl.parse("http://127.0.0.1:0");
         try (HttpListener listener =
                         HttpListener.start(
-                                url,
+                                ListenSocket.bind(url, false),
                                 HttpRouting.builder()
                                         .get("/", (ignored, response) -> response.send("ok")),
                                 Optional.of(HttpHandler.NONE),
                                 Optional.empty(),
-                                false,
                                 ServerMemory.DEFAULT,
                                 Duration.ofMillis(1500),
                                 config -> {});

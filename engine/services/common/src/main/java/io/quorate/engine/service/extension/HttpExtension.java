@@ -21,6 +21,14 @@ public interface HttpExtension {
     HttpHandler open(ExtensionHost host);
 
     /**
+     * Like {@link #open}, but defers nothing that could make a first request time out. Called
+     * instead of it if the operator has enabled the extension explicitly.
+     */
+    default HttpHandler openEagerly(ExtensionHost host) {
+        return open(host);
+    }
+
+    /**
      * Returns whether the origins listed in {@code --cors} may call this extension. If false, only
      * same-origin requests are allowed.
      */

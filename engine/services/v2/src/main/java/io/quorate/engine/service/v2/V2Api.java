@@ -47,7 +47,7 @@ public final class V2Api {
      * @param certificateUser maps a client certificate to a user name, if it identifies one
      * @param policies audits all requests and rate-limits key requests
      */
-    public static HttpHandler of(
+    public static JerseyHandler of(
             Node node,
             int bcryptCost,
             Function<X509Certificate, Optional<String>> certificateUser,
@@ -56,7 +56,7 @@ public final class V2Api {
         return of(member, bcryptCost, new CertificateUserMapper(certificateUser), policies);
     }
 
-    static HttpHandler of(
+    static JerseyHandler of(
             LocalMember member,
             int bcryptCost,
             CertificateUserMapper certificateUsers,

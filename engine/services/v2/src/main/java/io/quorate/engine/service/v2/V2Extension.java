@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v2;
 
+import io.quorate.api.jersey.JerseyHandler;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
@@ -16,7 +17,18 @@ public final class V2Extension implements HttpExtension {
 
     @Override
     public HttpHandler open(ExtensionHost host) {
+        return createHandler(host);
+    }
+
+    private static JerseyHandler createHandler(ExtensionHost host) {
         return V2Api.of(host.node(), host.bcryptCost(), host.certificateUser(), host.policies());
+    }
+
+    @Override
+    public HttpHandler openEagerly(ExtensionHost host) {
+        JerseyHandler handler = createHandler(host);
+        handler.preload();
+        return handler;
     }
 
     @Override

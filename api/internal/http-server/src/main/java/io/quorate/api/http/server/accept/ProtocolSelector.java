@@ -24,7 +24,11 @@ import javax.net.ssl.SSLEngine;
  * Thread-safe.
  */
 public final class ProtocolSelector {
+    /** The first byte of a TLS connection (RFC 8446, section 5.1). No HTTP request begins with it. */
+    private static final int TLS_HANDSHAKE_RECORD = 22;
+
     private final Optional<SSLContext> tls;
+    private final boolean acceptsPlaintext;
     private final String address;
     private final List<ServerConnectionSelector> selectors;
     private final Set<String> alpnProtocols = new TreeSet<>();
@@ -33,12 +37,14 @@ public final class ProtocolSelector {
      * Creates a selector.
      *
      * @param tls creates an engine for each connection; empty for plaintext
+     * @param acceptsPlaintext whether a listener with TLS also serves clients that do not use it
      * @param address the listener's address, which is logged for clients that have no IP address
      * @param selectors the protocol selectors, in order of preference
      */
     public ProtocolSelector(
-            Optional<SSLContext> tls, String address, List<ServerConnectionSelector> selectors) {
+            Optional<SSLContext> tls, boolean acceptsPlaintext, String address, List<ServerConnectionSelector> selectors) {
         this.tls = tls;
+        this.acceptsPlaintext = acceptsPlaintext;
         this.address = address;
         this.selectors = List.copyOf(selectors);
         for (ServerConnectionSelector candidate : selectors) {
@@ -51,7 +57,7 @@ public final class ProtocolSelector {
     }
 
     /**
-     * Enables TLS on a new connection, if the listener uses it. Must be called on the connection's
+     * Enables TLS on a new connection, if the listener requires it or the client begins a handshake. Must be called on the connection's
      * thread, which the handshake timeout interrupts.
      *
      * @param essential whether the handshake may use the server's reserve
@@ -59,7 +65,7 @@ public final class ProtocolSelector {
      *     logged
      */
     void startTls(ClientSocket socket, ServerMemory memory, boolean essential) {
-        if (tls.isEmpty()) return;
+        if (tls.isEmpty() || acceptsPlaintext && socket.peek() != TLS_HANDSHAKE_RECORD) return;
         SSLEngine engine =
                 socket.remotePeer().address() instanceof InetSocketAddress client
                         ? tls.get()

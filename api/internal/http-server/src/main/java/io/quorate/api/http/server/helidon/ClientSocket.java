@@ -64,6 +64,7 @@ public final class ClientSocket implements HelidonSocket {
     // Confined to the reader thread.
     private final byte[] idleBuffer = new byte[IDLE_READ_BYTES];
     private byte @Nullable [] unreadBytes;
+    private boolean peeked;
 
     // Confined to checkStalled().
     private final StallDetector readStall = new StallDetector();
@@ -85,6 +86,19 @@ public final class ClientSocket implements HelidonSocket {
      */
     public void startTls(SSLEngine engine, ServerMemory memory, boolean essential) {
         tls = new SslEngineDriver(this, engine, memory, essential);
+    }
+
+    /**
+     * Returns the first byte of the connection without consuming it, or -1 at end of stream. May be
+     * called once, before {@link #startTls} and any read.
+     */
+    public int peek() {
+        try {
+            peeked = in.read(idleBuffer, 0, 1) == 1;
+            return peeked ? Byte.toUnsignedInt(idleBuffer[0]) : -1;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Makes the next read return the given bytes. */
@@ -110,7 +124,8 @@ public final class ClientSocket implements HelidonSocket {
 
     /** Blocks on the small buffer, and then adds whatever else has arrived. */
     byte @Nullable [] readFromChannel() throws IOException {
-        int count = in.read(idleBuffer);
+        int count = peeked ? 1 : in.read(idleBuffer);
+        peeked = false;
         if (count < 0) return null;
         int more = count < IDLE_READ_BYTES ? 0 : Math.min(in.available(), MAX_READ_BYTES - count);
         byte[] bytes = Arrays.copyOf(idleBuffer, count + more);
