@@ -1,5 +1,9 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.engine.formats.bbolt.SnapshotExporter;
+import io.quorate.spi.storage.ReadView;
+import java.time.Duration;
+import java.io.BufferedOutputStream;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
@@ -83,7 +87,7 @@ public final class SnapshotRestore {
     /**
      * The restore parameters.
      *
-     * @param snapshot a snapshot file, or the data directory of a stopped etcd 2.3 to 3.4
+     * @param snapshot a snapshot file, the data directory of a stopped etcd 2.3 to 3.4, or {@code member/snap/db} in that of a stopped Quorate member
      * @param skipHashCheck whether to ignore a missing or wrong digest
      * @param revisionBump the non-negative amount to add to the snapshot's revision; if positive,
      *     all earlier revisions are marked compacted
@@ -146,11 +150,40 @@ public final class SnapshotRestore {
                 restoreFromEtcdDirectory(plugins, target, members);
                 return;
             }
-            try (BoltFile file = BoltFile.open(request.snapshot)) {
-                checkDigest(file);
+            Optional<Path> sourceDir = dataDirWithoutDatabase(request.snapshot);
+            Path snapshot =
+                    sourceDir.isPresent() ? export(sourceDir.get(), target.scratchPath()) : request.snapshot;
+            // An exported file stays readable after the restore has unlinked it.
+            try (BoltFile file = BoltFile.open(snapshot)) {
+                if (sourceDir.isEmpty()) checkDigest(file);
                 restore(plugins, target, file, members, Optional.empty(), List.of());
             }
         }
+    }
+
+    /**
+     * Returns the data directory of a Quorate member if the path names its {@code member/snap/db}.
+     * Recovery procedures for etcd restore that file, which Quorate does not have.
+     */
+    private static Optional<Path> dataDirWithoutDatabase(Path path) {
+        Path file = path.toAbsolutePath();
+        if (!file.endsWith("member/snap/db") || Files.exists(file)) return Optional.empty();
+        return Optional.of(file.resolve("../../..").normalize())
+                .filter(dataDir -> Files.isDirectory(ServerConfig.stateDir(dataDir)));
+    }
+
+    /** Writes a snapshot file of a stopped member, including the entries it has not applied. */
+    private Path export(Path dataDir, Path scratch) throws IOException {
+        ServerConfig.Storage storage = request.storage;
+        MemberBackup.run(
+                new MemberBackup.Request(dataDir, Optional.empty(), scratch, Optional.empty(), true, storage));
+        Path file = scratch.resolve("db");
+        try (var copy = OfflineState.open(scratch, storage.plugins(), storage.settings(), Duration.ZERO);
+                ReadView view = copy.store().view();
+                OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
+            BoltWriter.plan(new SnapshotExporter(view)).writeTo(out);
+        }
+        return file;
     }
 
     /**

@@ -148,6 +148,13 @@ public final class StagedDataDirectory implements AutoCloseable {
         return hasSeparateLogDir && Files.exists(logDir.resolve(tokenFileName));
     }
 
+    /** Returns a path for temporary data, which {@link #begin} or {@link #close} deletes. */
+    public Path scratchPath() throws IOException {
+        Path scratch = stagingDir.resolve("scratch");
+        if (Files.exists(scratch)) DurableFiles.deleteTree(scratch);
+        return scratch;
+    }
+
     /**
      * Discards the leftovers of an earlier command and creates empty log and state directories.
      * After this call, a failure leaves the target in a state in which no member can start.

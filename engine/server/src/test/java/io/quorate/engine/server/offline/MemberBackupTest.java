@@ -1,5 +1,9 @@
 package io.quorate.engine.server.offline;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.nio.file.Files;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -36,6 +40,43 @@ class MemberBackupTest {
                         Optional.empty(),
                         withV3,
                         Storage.of("file")));
+    }
+
+    @ParameterizedTest
+    @Tag("SD-40")
+    @ValueSource(strings = {"file", "xodus"})
+    void restoringTheDatabasePathOfACrashedMemberKeepsAllWrites(String backend) throws Exception {
+        int hash;
+        try (LiveMember member = new LiveMember(directory.resolve("member"), backend)) {
+            member.put("key", "value");
+            hash = member.hashKv();
+            member.copyAsCrashed(directory.resolve("crashed"));
+            assertThrows(StorageException.LockedException.class, () -> restoreDatabaseOf("member"));
+        }
+
+        restoreDatabaseOf("crashed");
+
+        assertFalse(Files.exists(directory.resolve("restored/member/scratch")));
+        try (LiveMember restored = new LiveMember(directory.resolve("restored"), "file")) {
+            assertEquals("value", restored.get("key"));
+            assertEquals(hash, restored.hashKv());
+        }
+    }
+
+    private void restoreDatabaseOf(String dataDirName) throws IOException {
+        SnapshotRestore.run(
+                new SnapshotRestore.Request(
+                        directory.resolve(dataDirName).resolve("member/snap/db"),
+                        true,
+                        0,
+                        "default",
+                        SnapshotRestore.DEFAULT_PEER_URL,
+                        SnapshotRestore.DEFAULT_CLUSTER,
+                        "token",
+                        directory.resolve("restored"),
+                        Optional.empty(),
+                        Storage.of("file")),
+                (message, fields) -> {});
     }
 
     @Test
