@@ -21,7 +21,9 @@ final class SelfExtractingCommands {
 
     private SelfExtractingCommands() {}
 
-    /** Adds the commands for the current contents of the installation, and returns the new files. */
+    /**
+     * Adds the commands for the current contents of the installation, and returns the new files.
+     */
     static List<Path> addTo(StagingArea staging) throws IOException {
         Path home = staging.home();
         Path archive = staging.workDirectory().resolve("installation.tar.gz");

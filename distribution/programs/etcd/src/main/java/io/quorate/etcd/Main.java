@@ -1,7 +1,7 @@
 package io.quorate.etcd;
 
-import io.quorate.cli.system.ProcessName;
 import io.quorate.api.tls.NetworkDefaults;
+import io.quorate.cli.system.ProcessName;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.etcd.logging.JulConfig;
 import io.quorate.etcd.logging.Log;

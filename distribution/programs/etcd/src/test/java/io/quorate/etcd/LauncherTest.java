@@ -521,7 +521,8 @@ class LauncherTest {
                 "AllBeta=false | TxnModeWriteWithSharedBuffer | false",
                 "AllAlpha=true | SetMemberLocalAddr | true",
                 "InitialCorruptCheck=false,AllAlpha=true | StopGRPCServiceOnDefrag | false",
-                "InitialCorruptCheck=true --feature-gates=PriorityRequest=true | PriorityRequest | true"
+                "InitialCorruptCheck=true --feature-gates=PriorityRequest=true | PriorityRequest |"
+                        + " true"
             })
     void featureGateWithoutEffectIsAcceptedWithWarning(
             String gates, String ignoredGate, boolean initialCorruptCheck) {

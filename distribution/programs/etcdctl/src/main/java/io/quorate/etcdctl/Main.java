@@ -1,9 +1,9 @@
 package io.quorate.etcdctl;
 
-import io.quorate.cli.system.ProcessName;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
+import io.quorate.cli.system.ProcessName;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.connection.ClientThreads;
 import io.quorate.etcdctl.v2.EtcdctlV2;

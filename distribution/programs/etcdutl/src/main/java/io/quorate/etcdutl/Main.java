@@ -1,8 +1,8 @@
 package io.quorate.etcdutl;
 
-import io.quorate.cli.system.ProcessName;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.DistributionConfig;
+import io.quorate.cli.system.ProcessName;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 

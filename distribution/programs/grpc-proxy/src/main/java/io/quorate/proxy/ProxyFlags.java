@@ -1,8 +1,8 @@
 package io.quorate.proxy;
 
-import io.quorate.api.common.GoUrl;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.LogFields;

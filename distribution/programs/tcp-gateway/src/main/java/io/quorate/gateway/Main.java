@@ -1,9 +1,9 @@
 package io.quorate.gateway;
 
-import io.quorate.cli.system.ProcessName;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Command;
 import io.quorate.cli.Program;
+import io.quorate.cli.system.ProcessName;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;

@@ -388,7 +388,13 @@ final class PeerManager implements PeerSender, AutoCloseable {
             for (Entry entry : proposal.entries()) {
                 Optional<String> rejection = ProposalValidator.rejectionReason(entry, state);
                 if (rejection.isEmpty()) validEntries.add(entry);
-                else warnOnce(from, "dropped an invalid forwarded proposal", "error", rejection.get());
+                else {
+                    warnOnce(
+                            from,
+                            "dropped an invalid forwarded proposal",
+                            "error",
+                            rejection.get());
+                }
             }
             if (!validEntries.isEmpty()) target.add(proposal.withEntries(validEntries));
         }

@@ -1,6 +1,5 @@
 package io.quorate.engine.server;
 
-import io.quorate.engine.server.network.ClientSockets;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
@@ -12,6 +11,7 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.inject.ServerComponent;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ClientListeners;
+import io.quorate.engine.server.network.ClientSockets;
 import io.quorate.engine.server.network.PeerHttpServer;
 import io.quorate.engine.server.network.PeerNetwork;
 import io.quorate.engine.server.process.MemoryLock;
@@ -40,9 +40,9 @@ import java.util.concurrent.CompletableFuture;
  * command line.
  *
  * <p>Start-up validates the data directory, probes the listen addresses, opens storage, binds the
- * client sockets, and starts the node and the listeners. Once the member has published its attributes to the
- * cluster, it serves clients and {@link #ready} completes. Shutdown runs in reverse order.
- * Thread-safe.
+ * client sockets, and starts the node and the listeners. Once the member has published its
+ * attributes to the cluster, it serves clients and {@link #ready} completes. Shutdown runs in
+ * reverse order. Thread-safe.
  */
 public final class EtcdServer implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");

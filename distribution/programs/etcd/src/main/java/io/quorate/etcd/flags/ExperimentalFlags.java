@@ -98,10 +98,9 @@ public final class ExperimentalFlags {
         GATES.forEach((name, gate) -> {
             if (!values.isSet(PREFIX + name)) return;
             translated.add(ServerFlags.get(PREFIX + name));
-            // The last value of a repeated gate wins.
-            values.set(
-                    ServerFlags.get(GATES_FLAG),
-                    gate + "=" + values.bool(PREFIX + name) + "," + values.string(GATES_FLAG));
+            if (values.list(GATES_FLAG).stream().noneMatch(pair -> pair.contains(gate + "="))) {
+                values.set(ServerFlags.get(GATES_FLAG), gate + "=" + values.bool(PREFIX + name));
+            }
         });
         return translated;
     }

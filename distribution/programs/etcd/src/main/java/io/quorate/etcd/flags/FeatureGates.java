@@ -1,6 +1,5 @@
 package io.quorate.etcd.flags;
 
-import java.util.StringJoiner;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.http.server.ConfigException;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /** Parses and validates the value of {@code --feature-gates}. */
@@ -90,7 +90,8 @@ public final class FeatureGates {
         Map<String, Boolean> settings = parse(flagValue);
         StringJoiner result = new StringJoiner(",");
         settings.forEach((gate, enabled) -> {
-            boolean isRedundant = !gate.equals("AllBeta") && enabled == implicitValue(gate, settings);
+            boolean isRedundant =
+                    !gate.equals("AllBeta") && enabled == implicitValue(gate, settings);
             if (!isRedundant) result.add(gate + "=" + enabled);
         });
         return result.toString();

@@ -39,7 +39,8 @@ public final class ParsedFlags {
     }
 
     /**
-     * Sets a flag. The last value wins, except for plugin settings and feature gates, which accumulate.
+     * Sets a flag. The last value wins, except for plugin settings and feature gates, which
+     * accumulate.
      *
      * @throws io.quorate.api.common.InvalidValueException if the value is invalid for the flag's
      *     type

@@ -1,24 +1,34 @@
 package io.quorate.etcdctl.v2;
 
-import io.quorate.cli.flag.UsageException;
-import java.util.Set;
 import io.quorate.api.proto.EtcdRelease;
 import io.quorate.cli.Command;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
+import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.command.utility.DataDirCommand;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
-/**
- * The v2 command-line client that etcd shipped up to 3.5.
- */
+/** The v2 command-line client that etcd shipped up to 3.5. */
 public final class EtcdctlV2 {
     private static final Set<String> V2_ONLY_COMMANDS =
-            Set.of("backup", "cluster-health", "exec-watch", "ls", "mk", "mkdir", "rm", "rmdir", "set", "setdir", "update", "updatedir");
+            Set.of(
+                    "backup",
+                    "cluster-health",
+                    "exec-watch",
+                    "ls",
+                    "mk",
+                    "mkdir",
+                    "rm",
+                    "rmdir",
+                    "set",
+                    "setdir",
+                    "update",
+                    "updatedir");
 
     /**
      * Commands of both APIs that a v2-only flag turns into v2 commands. The auth commands are not

@@ -112,8 +112,11 @@ final class V2Context {
         boolean defaultTimeouts = !flags.isSet("timeout") && !flags.isSet("total-timeout");
         return new V2Client(
                 new Options(
-                        authorization(), tlsConfig(), flags.getDuration("timeout"),
-                        defaultTimeouts ? WARM_UP_ALLOWANCE : Duration.ZERO, debugTerminal),
+                        authorization(),
+                        tlsConfig(),
+                        flags.getDuration("timeout"),
+                        defaultTimeouts ? WARM_UP_ALLOWANCE : Duration.ZERO,
+                        debugTerminal),
                 endpoints);
     }
 

@@ -1,6 +1,5 @@
 package io.quorate.e2e.cluster;
 
-import io.quorate.e2e.framework.Certificates;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -148,14 +147,29 @@ final class DiscoveryIT {
         Certificates certificates = new Certificates(members.newDirectory("keys"));
         certificates.issue("service");
         Member service =
-                members.create("service", Binaries.quorate(), "--enable-v2",
+                members.create(
+                                "service",
+                                Binaries.quorate(),
+                                "--enable-v2",
+                                "--peer-auto-tls",
                                 "--cert-file=" + certificates.certificate("service"),
                                 "--key-file=" + certificates.key("service"))
                         .withTls();
         service.start();
-        String url = "https://localhost:%d/v2/keys/discovery/6c007a14875d53d9bf0ef5a6fc0257c817f0fb83".formatted(service.clientPort());
+        String url =
+                "https://localhost:%d/v2/keys/discovery/6c007a14875d53d9bf0ef5a6fc0257c817f0fb83"
+                        .formatted(service.clientPort());
         List<String> setClusterSize =
-                List.of("curl", "-fsS", "--cacert", certificates.ca(), "-X", "PUT", url + "/_config/size", "-d", "value=1");
+                List.of(
+                        "curl",
+                        "-fsS",
+                        "--cacert",
+                        certificates.ca(),
+                        "-X",
+                        "PUT",
+                        url + "/_config/size",
+                        "-d",
+                        "value=1");
         assertEquals("", Exec.run(setClusterSize, Map.of(), "").stderr());
 
         Member member =
@@ -164,7 +178,8 @@ final class DiscoveryIT {
                         .withEnv("SSL_CERT_FILE", certificates.ca());
         member.start();
 
-        List<String> listRegistrations = List.of("curl", "-fsS", "--cacert", certificates.ca(), url);
+        List<String> listRegistrations =
+                List.of("curl", "-fsS", "--cacert", certificates.ca(), url);
         String registrations = Exec.run(listRegistrations, Map.of(), "").stdout();
         assertTrue(registrations.contains("infra0=" + member.peerUrl()), registrations);
     }

@@ -128,7 +128,8 @@ final class DeploymentScriptsIT {
         String peers = "a=" + first.peerUrl() + ",b=" + cluster.getLast().peerUrl();
         CompletableFuture<String> starting = first.whenLogged("became follower");
         for (Member member : cluster) {
-            member.asClusterMember().addFlags("--name=" + member.name(), "--initial-cluster=" + peers);
+            member.asClusterMember()
+                    .addFlags("--name=" + member.name(), "--initial-cluster=" + peers);
         }
 
         first.launch();

@@ -1,10 +1,9 @@
 package io.quorate.e2e.packaging;
 
-import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 
@@ -18,6 +17,7 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -197,7 +197,9 @@ final class StartScriptIT {
         assertFalse(firstOptions.get(1).startsWith("-XX:AOTCache="), firstOptions::toString);
     }
 
-    /** The JDK is a script, as above. The service user has neither the owner's JAVA_HOME nor umask. */
+    /**
+     * The JDK is a script, as above. The service user has neither the owner's JAVA_HOME nor umask.
+     */
     @Test
     void anotherUserUsesTheOwnersAotCacheOrRecordsAPrivateOne(@TempDir Path home) {
         assumeTrue(shell("id -u", Map.of()).equals("0\n"), "changing the user requires root");

@@ -1,6 +1,5 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.api.http.server.ListenSocket;
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -16,6 +15,7 @@ import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.ListenSocket;
 import io.quorate.api.http.server.accept.GatedConnectionSelector;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.metrics.MetricRegistry;
@@ -40,8 +40,8 @@ import java.util.concurrent.TimeoutException;
  * --listen-client-http-urls} is set.
  *
  * <p>The listeners are bound during start-up. Client requests wait until the member has joined its
- * cluster; the metrics listeners respond immediately. Thread-safe; {@link #start} and {@link #close}
- * block the other methods.
+ * cluster; the metrics listeners respond immediately. Thread-safe; {@link #start} and {@link
+ * #close} block the other methods.
  */
 @Singleton
 public final class ClientListeners implements AutoCloseable {

@@ -86,8 +86,7 @@ public final class HttpExtensions {
             boolean explicit = config.http().extensions().enabled().containsKey(extension.name());
             HttpHandler handler = explicit ? extension.openEagerly(host) : extension.open(host);
             combinedHandler =
-                    new FilteredHttpHandler(handler, hostFilter, cors)
-                            .orElse(combinedHandler);
+                    new FilteredHttpHandler(handler, hostFilter, cors).orElse(combinedHandler);
         }
         return combinedHandler;
     }

@@ -1,7 +1,8 @@
 package io.quorate.engine.server.network;
 
-import static java.lang.System.Logger.Level.WARNING;
 import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Histogram;

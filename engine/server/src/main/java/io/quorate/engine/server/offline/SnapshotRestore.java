@@ -1,9 +1,5 @@
 package io.quorate.engine.server.offline;
 
-import io.quorate.engine.formats.bbolt.SnapshotExporter;
-import io.quorate.spi.storage.ReadView;
-import java.time.Duration;
-import java.io.BufferedOutputStream;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
@@ -12,6 +8,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
+import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.formats.bbolt.SnapshotStatus;
 import io.quorate.engine.formats.datadir.EtcdDataDirectory;
@@ -34,17 +31,20 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider.Part;
 
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -87,7 +87,8 @@ public final class SnapshotRestore {
     /**
      * The restore parameters.
      *
-     * @param snapshot a snapshot file, the data directory of a stopped etcd 2.3 to 3.4, or {@code member/snap/db} in that of a stopped Quorate member
+     * @param snapshot a snapshot file, the data directory of a stopped etcd 2.3 to 3.4, or {@code
+     *     member/snap/db} in that of a stopped Quorate member
      * @param skipHashCheck whether to ignore a missing or wrong digest
      * @param revisionBump the non-negative amount to add to the snapshot's revision; if positive,
      *     all earlier revisions are marked compacted
@@ -152,7 +153,9 @@ public final class SnapshotRestore {
             }
             Optional<Path> sourceDir = dataDirWithoutDatabase(request.snapshot);
             Path snapshot =
-                    sourceDir.isPresent() ? export(sourceDir.get(), target.scratchPath()) : request.snapshot;
+                    sourceDir.isPresent()
+                            ? export(sourceDir.get(), target.scratchPath())
+                            : request.snapshot;
             // An exported file stays readable after the restore has unlinked it.
             try (BoltFile file = BoltFile.open(snapshot)) {
                 if (sourceDir.isEmpty()) checkDigest(file);
@@ -176,9 +179,12 @@ public final class SnapshotRestore {
     private Path export(Path dataDir, Path scratch) throws IOException {
         ServerConfig.Storage storage = request.storage;
         MemberBackup.run(
-                new MemberBackup.Request(dataDir, Optional.empty(), scratch, Optional.empty(), true, storage));
+                new MemberBackup.Request(
+                        dataDir, Optional.empty(), scratch, Optional.empty(), true, storage));
         Path file = scratch.resolve("db");
-        try (var copy = OfflineState.open(scratch, storage.plugins(), storage.settings(), Duration.ZERO);
+        try (var copy =
+                        OfflineState.open(
+                                scratch, storage.plugins(), storage.settings(), Duration.ZERO);
                 ReadView view = copy.store().view();
                 OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
             BoltWriter.plan(new SnapshotExporter(view)).writeTo(out);

@@ -1,6 +1,5 @@
 package io.quorate.api.http.server;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.quorate.api.common.MemberUrl;
 
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A bound TCP port or Unix domain socket. Connections wait in its backlog until an {@link

@@ -1,7 +1,6 @@
 package io.quorate.engine.service.v2;
 
 import io.quorate.api.http.BufferedBody;
-import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.JerseyHandler;
 import io.quorate.api.jersey.ResourceSet;

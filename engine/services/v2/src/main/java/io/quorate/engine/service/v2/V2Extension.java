@@ -1,7 +1,7 @@
 package io.quorate.engine.service.v2;
 
-import io.quorate.api.jersey.JerseyHandler;
 import io.quorate.api.http.HttpHandler;
+import io.quorate.api.jersey.JerseyHandler;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
 

@@ -24,7 +24,9 @@ import javax.net.ssl.SSLEngine;
  * Thread-safe.
  */
 public final class ProtocolSelector {
-    /** The first byte of a TLS connection (RFC 8446, section 5.1). No HTTP request begins with it. */
+    /**
+     * The first byte of a TLS connection (RFC 8446, section 5.1). No HTTP request begins with it.
+     */
     private static final int TLS_HANDSHAKE_RECORD = 22;
 
     private final Optional<SSLContext> tls;
@@ -42,7 +44,10 @@ public final class ProtocolSelector {
      * @param selectors the protocol selectors, in order of preference
      */
     public ProtocolSelector(
-            Optional<SSLContext> tls, boolean acceptsPlaintext, String address, List<ServerConnectionSelector> selectors) {
+            Optional<SSLContext> tls,
+            boolean acceptsPlaintext,
+            String address,
+            List<ServerConnectionSelector> selectors) {
         this.tls = tls;
         this.acceptsPlaintext = acceptsPlaintext;
         this.address = address;
@@ -57,8 +62,8 @@ public final class ProtocolSelector {
     }
 
     /**
-     * Enables TLS on a new connection, if the listener requires it or the client begins a handshake. Must be called on the connection's
-     * thread, which the handshake timeout interrupts.
+     * Enables TLS on a new connection, if the listener requires it or the client begins a
+     * handshake. Must be called on the connection's thread, which the handshake timeout interrupts.
      *
      * @param essential whether the handshake may use the server's reserve
      * @throws java.io.UncheckedIOException if the certificate is unusable; the cause has been
