@@ -12,9 +12,15 @@ final class BoltChecker {
     private final BoltFile file;
     private final BitSet visitedPages = new BitSet();
     private byte @Nullable [] lastKey;
+    private long recordBytes;
 
     BoltChecker(BoltFile file) {
         this.file = file;
+    }
+
+    /** Returns the total size of the keys and values that {@link #checkFile} has seen. */
+    long recordBytes() {
+        return recordBytes;
     }
 
     void checkFile() {
@@ -77,7 +83,7 @@ final class BoltChecker {
             if (lastKey != null && Arrays.compareUnsigned(lastKey, key) >= 0) {
                 throw page.corrupt("has keys out of order");
             }
-            page.value(i);
+            recordBytes += key.length + page.value(i).length;
             lastKey = key;
         }
     }

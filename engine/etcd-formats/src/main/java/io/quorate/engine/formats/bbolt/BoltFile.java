@@ -145,10 +145,13 @@ public final class BoltFile implements AutoCloseable {
      * Checks that every page is either reachable exactly once or free, and that all keys are in
      * order. Reads all reachable pages.
      *
+     * @return the total size of all keys and values, in bytes
      * @throws StorageException.CorruptionException at the first violation
      */
-    public void check() {
-        new BoltChecker(this).checkFile();
+    public long check() {
+        BoltChecker checker = new BoltChecker(this);
+        checker.checkFile();
+        return checker.recordBytes();
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * The content of the data directory of an etcd 2.3 to 3.4 member, recovered as etcd does at
@@ -49,15 +50,23 @@ public record EtcdDataDirectory(
     public static EtcdDataDirectory read(Path dataDir, OptionalLong consistentIndex)
             throws IOException {
         Path memberDirectory = dataDir.resolve("member");
-        EtcdWal wal = EtcdWal.open(memberDirectory.resolve("wal"));
-        requireNotRunning(wal.lastFile());
+        List<Path> walFiles = EtcdWal.listFiles(memberDirectory.resolve("wal"));
+        if (walFiles.isEmpty()) {
+            throw new StorageException.IncompatibleFormatException(
+                    memberDirectory.resolve("wal")
+                            + " has no etcd write-ahead log; if the WAL is in another directory,"
+                            + " create a symbolic link to it here");
+        }
+        requireNotRunning(walFiles.getLast());
+        EtcdWal wal = new EtcdWal(walFiles, "use the data directory of another member, or a backup");
+        Set<WalPosition> positions = Set.copyOf(wal.index().snapshots());
         List<String> warnings = new ArrayList<>();
         Optional<V2SnapshotFiles.V2SnapshotFile> snapshot =
                 V2SnapshotFiles.readNewestValid(
                         memberDirectory.resolve("snap"),
-                        wal.readSnapshotPositions(),
+                        positions,
                         warnings::add);
-        if (snapshot.isEmpty() && !wal.startsAtIndexZero()) {
+        if (snapshot.isEmpty() && !positions.contains(WalPosition.START)) {
             throw new StorageException.CorruptionException(
                     memberDirectory.resolve("snap")
                             + " has no snapshot that matches the WAL; use the data directory"
@@ -70,7 +79,8 @@ public record EtcdDataDirectory(
         WalPosition snapshotPosition =
                 snapshot.map(V2SnapshotFiles.V2SnapshotFile::position).orElse(WalPosition.START);
         V2Replayer replayer = new V2Replayer(v2Store, membership, consistentIndex.orElse(0));
-        long commitIndex = wal.replay(snapshotPosition, replayer::apply);
+        wal.forEachEntry(snapshotPosition.index(), replayer::apply);
+        long commitIndex = Math.max(wal.hardState().getCommit(), snapshotPosition.index());
         if (consistentIndex.isEmpty() && membership.supportsV3()) {
             throw new StorageException.CorruptionException(
                     memberDirectory.resolve("snap").resolve("db")

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.quorate.api.proto.datadir.Entry;
 import io.quorate.api.proto.datadir.HardState;
+import io.quorate.api.proto.datadir.Metadata;
 import io.quorate.api.proto.datadir.Record;
 import io.quorate.api.proto.datadir.WalSnapshot;
 import io.quorate.spi.storage.StorageException;
@@ -12,48 +13,95 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The files of an etcd write-ahead log. Each is named by its sequence number and the index of its
- * first entry, both as 16 hexadecimal digits.
+ * An etcd write-ahead log whose checksums have been verified. Each file is named by its sequence
+ * number and the index of its first entry, both as 16 hexadecimal digits. Entries are not held in
+ * memory.
  */
 final class EtcdWal {
-    private static final Pattern FILE_NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
+    private static final Pattern FILE_NAME = Pattern.compile("([0-9a-f]{16})-[0-9a-f]{16}\\.wal");
 
-    private final Path directory;
     private final List<Path> files;
-    private final long firstIndex;
+    private final String advice;
+    private final WalIndex index = new WalIndex();
 
-    private EtcdWal(Path directory, List<Path> files, long firstIndex) {
-        this.directory = directory;
+    /** The highest entry index and the total entry size of each file. */
+    private final long[] maxIndexes;
+
+    private final long[] entryBytes;
+    private Metadata metadata = Metadata.getDefaultInstance();
+    private HardState hardState = HardState.getDefaultInstance();
+
+    /**
+     * Reads all records.
+     *
+     * @param files the non-empty result of {@link #listFiles}
+     * @param advice the next step, for error messages
+     * @throws StorageException.CorruptionException if a record is corrupt
+     */
+    EtcdWal(List<Path> files, String advice) throws IOException {
         this.files = files;
-        this.firstIndex = firstIndex;
+        this.advice = advice;
+        this.maxIndexes = new long[files.size()];
+        this.entryBytes = new long[files.size()];
+        try (EtcdWalReader reader = new EtcdWalReader(files, 0, advice)) {
+            for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
+                try {
+                    add(next.get(), reader);
+                } catch (InvalidProtocolBufferException e) {
+                    throw reader.corrupt("has a record that cannot be decoded");
+                }
+            }
+        }
+    }
+
+    private void add(Record record, EtcdWalReader reader) throws InvalidProtocolBufferException {
+        switch (record.getKind()) {
+            case ENTRY -> {
+                Entry entry = Entry.parseFrom(record.getData());
+                if (entry.getIndex() <= 0 || entry.getKind() == Entry.Kind.UNRECOGNIZED) {
+                    throw reader.corrupt("has an invalid entry");
+                }
+                index.addEntry(entry.getIndex(), entry.getTerm(), reader.address());
+                int file = reader.fileNumber();
+                maxIndexes[file] = Math.max(maxIndexes[file], entry.getIndex());
+                entryBytes[file] += record.getData().size();
+            }
+            case STATE -> {
+                hardState = HardState.parseFrom(record.getData());
+                index.setCommitIndex(hardState.getCommit());
+            }
+            case SNAPSHOT -> {
+                WalSnapshot snapshot = WalSnapshot.parseFrom(record.getData());
+                index.addSnapshot(new WalPosition(snapshot.getIndex(), snapshot.getTerm()));
+            }
+            case METADATA -> metadata = Metadata.parseFrom(record.getData());
+            case CRC -> {}
+            case NONE, UNRECOGNIZED -> throw reader.corrupt("has a record of an unknown type");
+        }
     }
 
     /**
-     * Lists the WAL files of a directory.
+     * Returns the WAL files of a directory in sequence order, without temporary files and the
+     * copies that etcd keeps of repaired files.
      *
-     * @throws StorageException.IncompatibleFormatException if there are none
      * @throws StorageException.CorruptionException if their sequence has a gap
      */
-    static EtcdWal open(Path directory) throws IOException {
+    static List<Path> listFiles(Path directory) throws IOException {
         List<Path> files = new ArrayList<>();
-        long firstIndex = 0;
         long expectedSequence = 0;
         for (Path file : listSorted(directory)) {
             Matcher nameMatcher = FILE_NAME.matcher(file.getFileName().toString());
             if (!nameMatcher.matches()) continue;
             long sequence = Long.parseUnsignedLong(nameMatcher.group(1), 16);
-            if (files.isEmpty()) firstIndex = Long.parseUnsignedLong(nameMatcher.group(2), 16);
-            else if (sequence != expectedSequence) {
+            if (!files.isEmpty() && sequence != expectedSequence) {
                 throw new StorageException.CorruptionException(
                         "%s is missing the WAL file with sequence number %016x; restore it"
                                 .formatted(directory, expectedSequence),
@@ -62,13 +110,7 @@ final class EtcdWal {
             expectedSequence = sequence + 1;
             files.add(file);
         }
-        if (files.isEmpty()) {
-            throw new StorageException.IncompatibleFormatException(
-                    directory
-                            + " has no etcd write-ahead log; if the WAL is in another directory,"
-                            + " create a symbolic link to it here");
-        }
-        return new EtcdWal(directory, files, firstIndex);
+        return files;
     }
 
     private static List<Path> listSorted(Path directory) throws IOException {
@@ -78,94 +120,45 @@ final class EtcdWal {
         }
     }
 
-    /** Returns the last file, which a running etcd writes to. */
-    Path lastFile() {
-        return files.getLast();
+    Metadata metadata() {
+        return metadata;
     }
 
-    /** Returns whether the WAL is complete from the first entry, with no file purged. */
-    boolean startsAtIndexZero() {
-        return firstIndex == 0;
+    /** Returns the last hard state that was written. */
+    HardState hardState() {
+        return hardState;
     }
 
-    /** Returns the positions of the snapshots that the WAL records. Reads the whole WAL. */
-    Set<WalPosition> readSnapshotPositions() throws IOException {
-        Set<WalPosition> positions = new HashSet<>();
-        try (EtcdWalReader reader = new EtcdWalReader(files)) {
+    WalIndex index() {
+        return index;
+    }
+
+    /** Returns an upper bound on the size of the entries after an index, in bytes. */
+    long bytesAfter(long afterIndex) {
+        long bytes = 0;
+        for (int file = firstFileAfter(afterIndex); file < files.size(); file++) {
+            bytes += entryBytes[file];
+        }
+        return bytes;
+    }
+
+    /** Passes the entries of the current log after an index to the consumer, in order. */
+    void forEachEntry(long afterIndex, Consumer<Entry> consumer) throws IOException {
+        try (EtcdWalReader reader = new EtcdWalReader(files, firstFileAfter(afterIndex), advice)) {
             for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
-                if (next.get().getKind() == Record.Kind.SNAPSHOT) {
-                    WalSnapshot snapshot = WalSnapshot.parseFrom(next.get().getData());
-                    positions.add(new WalPosition(snapshot.getIndex(), snapshot.getTerm()));
+                if (next.get().getKind() != Record.Kind.ENTRY) continue;
+                Entry entry = Entry.parseFrom(next.get().getData());
+                if (entry.getIndex() > afterIndex
+                        && index.isCurrent(entry.getIndex(), reader.address())) {
+                    consumer.accept(entry);
                 }
             }
-        } catch (InvalidProtocolBufferException e) {
-            throw decodeFailure(e);
         }
-        return positions;
     }
 
-    /**
-     * Passes each entry after {@code from} to the consumer, in order and once per index. An
-     * uncommitted entry may be overwritten by a later one, so entries are buffered until the WAL
-     * marks them as committed or ends.
-     *
-     * @return the highest commit index in the WAL
-     */
-    long replay(WalPosition from, Consumer<Entry> consumer) throws IOException {
-        List<Entry> uncommittedEntries = new ArrayList<>();
-        long deliveredIndex = from.index();
-        long commitIndex = from.index();
-        try (EtcdWalReader reader = new EtcdWalReader(files)) {
-            for (Optional<Record> next = reader.next(); next.isPresent(); next = reader.next()) {
-                Record record = next.get();
-                if (record.getKind() == Record.Kind.ENTRY) {
-                    bufferEntry(
-                            Entry.parseFrom(record.getData()),
-                            deliveredIndex,
-                            uncommittedEntries,
-                            reader);
-                } else if (record.getKind() == Record.Kind.STATE) {
-                    long commit = HardState.parseFrom(record.getData()).getCommit();
-                    commitIndex = Math.max(commitIndex, commit);
-                    deliveredIndex +=
-                            deliver(
-                                    uncommittedEntries,
-                                    Math.clamp(
-                                            commit - deliveredIndex, 0, uncommittedEntries.size()),
-                                    consumer);
-                }
-            }
-        } catch (InvalidProtocolBufferException e) {
-            throw decodeFailure(e);
-        }
-        deliver(uncommittedEntries, uncommittedEntries.size(), consumer);
-        return commitIndex;
-    }
-
-    private static void bufferEntry(
-            Entry entry,
-            long deliveredIndex,
-            List<Entry> uncommittedEntries,
-            EtcdWalReader reader) {
-        long position = entry.getIndex() - deliveredIndex - 1;
-        if (position < 0) return;
-        if (position > uncommittedEntries.size()) {
-            throw reader.corrupt("is missing the entries before index " + entry.getIndex());
-        }
-        uncommittedEntries.subList((int) position, uncommittedEntries.size()).clear();
-        uncommittedEntries.add(entry);
-    }
-
-    private static int deliver(
-            List<Entry> uncommittedEntries, int count, Consumer<Entry> consumer) {
-        List<Entry> batch = uncommittedEntries.subList(0, count);
-        batch.forEach(consumer);
-        batch.clear();
-        return count;
-    }
-
-    private StorageException.CorruptionException decodeFailure(InvalidProtocolBufferException e) {
-        return new StorageException.CorruptionException(
-                "cannot decode WAL record in " + directory + ": " + e.getMessage(), e);
+    private int firstFileAfter(long afterIndex) {
+        int file = 0;
+        while (file < files.size() - 1 && maxIndexes[file] <= afterIndex) file++;
+        return file;
     }
 }

@@ -1,6 +1,5 @@
 package io.quorate.engine.formats.datadir;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.quorate.api.proto.datadir.Record;
@@ -13,8 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
@@ -36,28 +33,43 @@ final class EtcdWalReader implements AutoCloseable {
     /** The unit that a disk writes atomically. */
     private static final int SECTOR_BYTES = 512;
 
-    private final Deque<Path> remainingFiles;
+    private final List<Path> files;
+    private final String advice;
     private final RollingCrc crc = new RollingCrc();
-    private Path file;
+    private int fileNumber;
     private InputStream in;
     private long fileSize;
     private long offset;
 
     /**
-     * Opens the first file.
+     * Opens a reader.
      *
      * @param files at least one file, in sequence order
+     * @param firstFileNumber the position in {@code files} at which to start
+     * @param advice the next step, for error messages
      */
-    EtcdWalReader(List<Path> files) throws IOException {
-        remainingFiles = new ArrayDeque<>(files);
-        openNextFile();
+    EtcdWalReader(List<Path> files, int firstFileNumber, String advice) throws IOException {
+        this.files = files;
+        this.advice = advice;
+        openFile(firstFileNumber);
     }
 
-    private void openNextFile() throws IOException {
-        file = remainingFiles.removeFirst();
+    private void openFile(int number) throws IOException {
+        Path file = files.get(number);
+        fileNumber = number;
         fileSize = Files.size(file);
         offset = 0;
         in = new BufferedInputStream(Files.newInputStream(file), 1 << 16);
+    }
+
+    /** Returns the position in the list of files of the file that is being read. */
+    int fileNumber() {
+        return fileNumber;
+    }
+
+    /** Returns a number that increases with each record, and is the same in every pass. */
+    long address() {
+        return (long) fileNumber << 40 | offset;
     }
 
     /**
@@ -68,9 +80,9 @@ final class EtcdWalReader implements AutoCloseable {
     Optional<Record> next() throws IOException {
         byte[] header = in.readNBytes(HEADER_BYTES);
         while (header.length == 0 || isZero(header, 0, header.length)) {
-            if (remainingFiles.isEmpty()) return Optional.empty();
+            if (isLastFile()) return Optional.empty();
             in.close();
-            openNextFile();
+            openFile(fileNumber + 1);
             header = in.readNBytes(HEADER_BYTES);
         }
         if (header.length < HEADER_BYTES) {
@@ -82,7 +94,8 @@ final class EtcdWalReader implements AutoCloseable {
         if (length + padding > fileSize - offset - HEADER_BYTES) {
             return endOfLogOrThrow("ends in the middle of a record");
         }
-        byte[] data = in.readNBytes((int) length + padding);
+        byte[] data = new byte[Math.toIntExact(length + padding)];
+        in.readNBytes(data, 0, data.length);
         Optional<Record> record = parse(data, (int) length).filter(this::verifyChecksum);
         if (record.isEmpty()) {
             if (hasZeroSector(data)) return endOfLogOrThrow("has a partially written record");
@@ -94,7 +107,7 @@ final class EtcdWalReader implements AutoCloseable {
 
     private static Optional<Record> parse(byte[] data, int length) {
         try {
-            return Optional.of(Record.parseFrom(ByteString.copyFrom(data, 0, length)));
+            return Optional.of(Record.parseFrom(ByteBuffer.wrap(data, 0, length)));
         } catch (InvalidProtocolBufferException e) {
             return Optional.empty();
         }
@@ -130,16 +143,20 @@ final class EtcdWalReader implements AutoCloseable {
         return true;
     }
 
+    private boolean isLastFile() {
+        return fileNumber == files.size() - 1;
+    }
+
     private Optional<Record> endOfLogOrThrow(String problem) {
-        if (remainingFiles.isEmpty()) return Optional.empty();
+        if (isLastFile()) return Optional.empty();
         throw corrupt(problem);
     }
 
     /** Returns an exception for a problem at the current position. */
     StorageException.CorruptionException corrupt(String problem) {
         return new StorageException.CorruptionException(
-                "%s %s at byte %d; use the data directory of another member, or a backup"
-                        .formatted(file, problem, offset),
+                "%s %s at byte %d; %s"
+                        .formatted(files.get(fileNumber), problem, offset, advice),
                 null);
     }
 

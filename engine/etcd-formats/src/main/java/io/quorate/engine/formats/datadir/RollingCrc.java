@@ -1,40 +1,33 @@
 package io.quorate.engine.formats.datadir;
 
-/**
- * The rolling CRC-32C of etcd's WAL, which each file continues from the previous one. {@code
- * java.util.zip.CRC32C} cannot be used, because it cannot start from a given value.
- */
+import java.util.zip.CRC32C;
+
+/** The rolling CRC-32C of etcd's WAL, which each file continues from the previous one. */
 final class RollingCrc {
     private static final int POLYNOMIAL = 0x82F6_3B78;
-    private static final int[] TABLE = buildTable();
 
-    private int sum;
-
-    private static int[] buildTable() {
-        int[] table = new int[256];
-        for (int i = 0; i < table.length; i++) {
-            int value = i;
-            for (int bit = 0; bit < 8; bit++) {
-                value = value >>> 1 ^ (value & 1) * POLYNOMIAL;
-            }
-            table[i] = value;
-        }
-        return table;
-    }
+    private final CRC32C crc = new CRC32C();
 
     void update(byte[] data) {
-        int value = ~sum;
-        for (byte b : data) {
-            value = value >>> 8 ^ TABLE[(value ^ b) & 0xff];
-        }
-        sum = ~value;
+        crc.update(data);
     }
 
+    /**
+     * Sets the checksum. {@link CRC32C} has no initial value, so this runs the register backwards
+     * to find the four bytes that have the given checksum.
+     */
     void continueFrom(int previousSum) {
-        sum = previousSum;
+        int register = ~previousSum;
+        for (int bit = 0; bit < Integer.SIZE; bit++) {
+            register = register < 0 ? (register ^ POLYNOMIAL) << 1 | 1 : register << 1;
+        }
+        crc.reset();
+        for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
+            crc.update(~register >>> shift);
+        }
     }
 
     int sum() {
-        return sum;
+        return (int) crc.getValue();
     }
 }

@@ -79,9 +79,9 @@ final class V2Replayer {
             if (!loggedRequest.getClusterVersionSet().isEmpty()
                     || !loggedRequest.getClusterMemberAttrSet().isEmpty()) {
                 throw new StorageException.IncompatibleFormatException(
-                        "the log was written by etcd 3.5 or newer; restore a snapshot from"
-                                + " \"etcdctl snapshot save\", or restore its member/snap/db with"
-                                + " --skip-hash-check");
+                        "the log was written by etcd 3.5 or newer; start this release's etcd"
+                                + " on the directory, which converts it in place, or restore a"
+                                + " snapshot from \"etcdctl snapshot save\"");
             }
             if (!loggedRequest.hasV2()) {
                 boolean mutates =

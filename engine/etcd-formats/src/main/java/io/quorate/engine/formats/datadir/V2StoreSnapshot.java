@@ -11,6 +11,7 @@ import io.quorate.engine.v2store.V2StoreLoader;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -37,9 +38,13 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
      * @throws IllegalArgumentException if the text is not a v2 store
      */
     public static V2StoreSnapshot parse(byte[] json) {
+        return parse(new ByteArrayInputStream(json));
+    }
+
+    static V2StoreSnapshot parse(InputStream json) {
         V2StoreLoader loader = new V2StoreLoader();
         SortedMap<String, String> clusterNodes = new TreeMap<>();
-        V2StoreJsonReader.read(new ByteArrayInputStream(json), loader, clusterNodes::put);
+        V2StoreJsonReader.read(json, loader, clusterNodes::put);
         return new V2StoreSnapshot(new V2Store(loader), clusterNodes);
     }
 
