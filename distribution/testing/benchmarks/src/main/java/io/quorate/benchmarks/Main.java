@@ -84,6 +84,8 @@ failover         time from killing the leader to the next successful request
   --members N         cluster size (3)
   --kills N           leader kills per round (5)
 catch-up         time for an empty member to catch up with --keys (1000000)
+takeover         a start on etcd's data of --keys (780000) against the restore and start
+                 of etcd, which is the last --server
 compaction       puts before and during the compaction of --keys (500000) revisions
 defragmentation  puts before and during the defragmentation of --keys (400000)
 disk-stall       reads and puts while some fsyncs take a second; requires strace

@@ -35,6 +35,7 @@ public final class BenchmarkOptions {
         MEMORY(1, 1_000_000, 64, 1, 1),
         FAILOVER(1, 10_000, 64, 2, 1),
         CATCH_UP(1, 1_000_000, 64, 1, 1),
+        TAKEOVER(1, 780_000, 64, 1, 1),
         COMPACTION(1, 500_000, 16, 3, 10),
         DEFRAGMENTATION(1, 400_000, 16, 3, 10),
         DISK_STALL(1, 10_000, 16, 3, 10),
@@ -78,6 +79,7 @@ public final class BenchmarkOptions {
             return switch (this) {
                 case LIST, FOOTPRINT -> "4000";
                 case KEY_CAPACITY -> "100";
+                case TAKEOVER -> "1024";
                 default -> "256";
             };
         }
@@ -407,7 +409,7 @@ public final class BenchmarkOptions {
                                     + idleDuration.toSeconds() * (populateSeconds == 0 ? 1 : 2)
                                     + 2;
                     case FAILOVER -> kills * 5.0;
-                    case CATCH_UP -> 2 * populateSeconds + 2;
+                    case CATCH_UP, TAKEOVER -> 2 * populateSeconds + 2;
                     case COMPACTION, DEFRAGMENTATION ->
                             populateSeconds + windowSeconds + duration.toSeconds() + 2;
                     case DISK_STALL -> windowSeconds + 2;

@@ -72,6 +72,7 @@ public final class BenchmarkRunner {
             case START, MEMORY -> StartupScenario::measure;
             case FAILOVER -> FailoverScenario::measure;
             case CATCH_UP -> CatchUpScenario::measure;
+            case TAKEOVER -> TakeoverScenario::measure;
             case COMPACTION -> MaintenanceScenario.COMPACTION;
             case DEFRAGMENTATION -> MaintenanceScenario.DEFRAGMENTATION;
             case OVERLOAD -> OverloadScenario::measure;
