@@ -184,10 +184,11 @@ class EtcdServerIT {
     }
 
     @Test
-    void etcdDataDirectoryIsRejectedUnmodified() throws IOException {
+    void etcdDataWithoutWalIsRejectedUnmodified() throws IOException {
         ServerConfig config = config("file", ANY_PORT);
-        Files.createFile(Files.createDirectories(config.memberDir().resolve("snap")).resolve("db"));
-        assertTrue(startError(config).contains("was written by etcd"));
+        Path snapDir = Files.createDirectories(config.memberDir().resolve("snap"));
+        Files.createFile(snapDir.resolve("0000000000000002-0000000000000009.snap"));
+        assertTrue(startError(config).contains("use the same --wal-dir as etcd"));
         assertFalse(Files.exists(config.logDir()));
     }
 

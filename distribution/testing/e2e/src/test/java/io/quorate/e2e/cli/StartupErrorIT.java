@@ -234,15 +234,15 @@ public final class StartupErrorIT {
     }
 
     @Test
-    void etcdDataDirectoryIsRejectedUnchanged() throws IOException {
-        Member etcd = members.start("etcd", Binaries.etcd37());
+    void etcd34DataDirectoryIsRejectedUnchanged() throws IOException {
+        Member etcd = members.start("etcd", Binaries.etcd34());
         put(etcd, "key1");
         etcd.stop();
         Map<String, Long> before = checksums(etcd.dataDir());
         assertStartFails(
                 Binaries.quorate(),
                 1,
-                "was written by etcd; this server uses a different storage format",
+                "was written by etcd 3.4 or earlier",
                 Map.of(),
                 List.of("--data-dir=" + etcd.dataDir()));
         assertEquals(before, checksums(etcd.dataDir()));

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -146,8 +147,30 @@ final class FirstStartKillIT {
                 });
     }
 
+    @Test
+    void takeoverResumesAfterAKill() throws Exception {
+        runAtKillSteps(
+                "takeover",
+                step -> {
+                    Member etcd =
+                            members.start("etcd", Binaries.etcd37(), "--backend-batch-interval=1h");
+                    etcdctl(etcd, "put", "key", "value");
+                    etcd.kill();
+                    Member member = createMember(etcd.directory());
+                    boolean stepReached = killAndRestart(member, step);
+                    assertEquals("key\nvalue\n", etcdctl(member, "get", "key"));
+                    member.kill();
+                    return stepReached;
+                });
+    }
+
     private Member createMember() {
-        return members.create(
+        return createMember(members.newDirectory("member"));
+    }
+
+    private Member createMember(Path directory) {
+        return members.createIn(
+                directory,
                 "member",
                 Binaries.quorate(),
                 "--storage-log=" + STORAGE,

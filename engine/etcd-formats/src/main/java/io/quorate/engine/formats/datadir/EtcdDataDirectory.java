@@ -58,14 +58,13 @@ public record EtcdDataDirectory(
                             + " create a symbolic link to it here");
         }
         requireNotRunning(walFiles.getLast());
-        EtcdWal wal = new EtcdWal(walFiles, "use the data directory of another member, or a backup");
+        EtcdWal wal =
+                new EtcdWal(walFiles, "use the data directory of another member, or a backup");
         Set<WalPosition> positions = Set.copyOf(wal.index().snapshots());
         List<String> warnings = new ArrayList<>();
         Optional<V2SnapshotFiles.V2SnapshotFile> snapshot =
                 V2SnapshotFiles.readNewestValid(
-                        memberDirectory.resolve("snap"),
-                        positions,
-                        warnings::add);
+                        memberDirectory.resolve("snap"), positions, warnings::add);
         if (snapshot.isEmpty() && !positions.contains(WalPosition.START)) {
             throw new StorageException.CorruptionException(
                     memberDirectory.resolve("snap")

@@ -34,7 +34,8 @@ public final class EtcdMember implements AutoCloseable {
     private final BoltFile database;
     private final long appliedIndex;
 
-    private EtcdMember(Path snapDir, Path walDir, EtcdWal wal, WalPosition snapshot, BoltFile file) {
+    private EtcdMember(
+            Path snapDir, Path walDir, EtcdWal wal, WalPosition snapshot, BoltFile file) {
         this.snapDir = snapDir;
         this.wal = wal;
         this.snapshot = snapshot;
@@ -205,8 +206,7 @@ public final class EtcdMember implements AutoCloseable {
     }
 
     private static StorageException corrupt(String problem) {
-        return new StorageException.CorruptionException(
-                problem + "; " + ADVICE, null);
+        return new StorageException.CorruptionException(problem + "; " + ADVICE, null);
     }
 
     @Override

@@ -155,8 +155,7 @@ final class EtcdWalReader implements AutoCloseable {
     /** Returns an exception for a problem at the current position. */
     StorageException.CorruptionException corrupt(String problem) {
         return new StorageException.CorruptionException(
-                "%s %s at byte %d; %s"
-                        .formatted(files.get(fileNumber), problem, offset, advice),
+                "%s %s at byte %d; %s".formatted(files.get(fileNumber), problem, offset, advice),
                 null);
     }
 

@@ -22,6 +22,7 @@ import io.quorate.engine.server.offline.BackendChange;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 
@@ -47,6 +48,7 @@ final class NodeModule {
             MemoryBudget memory,
             MetricRegistry metrics,
             ServerLifecycle lifecycle) {
+        Takeover.runIfNeeded(config, plugins, memory);
         BackendChange.runIfNeeded(config, plugins);
         return Stores.open(
                 config.storage(),

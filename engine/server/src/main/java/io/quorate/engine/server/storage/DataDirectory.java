@@ -2,7 +2,6 @@ package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.server.config.ServerConfig;
@@ -84,7 +83,6 @@ public final class DataDirectory {
                             ? "invalid datadir; both member and proxy directories exist"
                             : "v2 http proxy has already been deprecated in 3.6 (" + dataDir + ")");
         }
-        rejectEtcdData(config);
         requireSingleFormat(layout);
         boolean isNew =
                 !layout.isEtcdFormat()
@@ -156,38 +154,6 @@ public final class DataDirectory {
     }
 
     /**
-     * Rejects a data directory written by etcd, which this server cannot open and must not
-     * overwrite.
-     */
-    private static void rejectEtcdData(ServerConfig config) {
-        if (!MemberLayout.of(config).isEtcdFormat()) return;
-        String convertedDir = config.dataDir() + ".new";
-        throw new ConfigException(
-                config.memberDir()
-                        + " was written by etcd; this server uses a different storage format. Stop"
-                        + " etcd, convert its data with \"etcdutl snapshot restore "
-                        + config.dataDir()
-                        + " --data-dir "
-                        + convertedDir
-                        + restoreFlags(config)
-                        + "\", and start this server with --data-dir "
-                        + convertedDir);
-    }
-
-    /** Returns the {@code snapshot restore} flags that reproduce the configured membership. */
-    private static String restoreFlags(ServerConfig config) {
-        String members = config.bootstrap().initialCluster();
-        if (members.isEmpty() || members.equals(ServerConfig.Bootstrap.DEFAULT_CLUSTER)) return "";
-        String peerUrls = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
-        return " --name "
-                + config.name()
-                + " --initial-cluster "
-                + members
-                + " --initial-advertise-peer-urls "
-                + peerUrls;
-    }
-
-    /**
      * Validates a data directory for offline tools, which have no server configuration.
      *
      * @throws ConfigException if the directory was written by etcd or by a newer release, or is
@@ -204,10 +170,8 @@ public final class DataDirectory {
         if (!layout.isEtcdFormat()) return;
         throw new ConfigException(
                 dataDir
-                        + " was written by etcd; use etcd's own tools, or convert it with"
-                        + " \"etcdutl snapshot restore "
-                        + dataDir
-                        + " --data-dir NEW\"");
+                        + " was written by etcd; use etcd's own tools, or first start this"
+                        + " release's etcd on it, which converts it in place");
     }
 
     /**

@@ -49,6 +49,19 @@ public final class Membership {
                         .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
+    /**
+     * Creates a membership that is not backed by a store.
+     *
+     * @param clusterVersion empty if it has not been decided
+     */
+    public Membership(List<Member> members, Set<Long> removedIds, String clusterVersion) {
+        TreeMap<Long, Member> membersById = newMemberMap();
+        members.forEach(member -> membersById.put(member.id(), member));
+        this.members = Collections.unmodifiableMap(membersById);
+        this.removedIds = Set.copyOf(removedIds);
+        this.clusterVersion = Optional.of(clusterVersion).filter(version -> !version.isEmpty());
+    }
+
     private Membership(Membership source) {
         members = source.members;
         removedIds = source.removedIds;
@@ -95,6 +108,10 @@ public final class Membership {
 
     public boolean isRemoved(long id) {
         return removedIds.contains(id);
+    }
+
+    public Set<Long> removedIds() {
+        return removedIds;
     }
 
     public List<Member> members() {

@@ -1,0 +1,215 @@
+package io.quorate.engine.server.takeover;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.engine.formats.bbolt.BoltStateStore;
+import io.quorate.engine.formats.bbolt.SnapshotImporter;
+import io.quorate.engine.formats.datadir.EtcdMember;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.DiskSpace;
+import io.quorate.engine.server.storage.MemberDescriptor;
+import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.server.storage.MemberReplacement;
+import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.state.membership.Membership;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Replaces the files of a stopped etcd member with a Raft log and a state store of the same
+ * content. To its peers, the member has merely restarted.
+ *
+ * <p>A {@link MemberReplacement} makes the change atomic and keeps etcd's files. After a failure,
+ * etcd can still start on the directory.
+ */
+public final class Takeover {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+    private static final String V2_GUIDE = "docs/operations/migrate-v2-data.md";
+
+    private final ServerConfig config;
+    private final PluginRegistry plugins;
+    private final MemoryBudget memory;
+    private final MemberLayout layout;
+    private final Path database;
+
+    private Takeover(ServerConfig config, PluginRegistry plugins, MemoryBudget memory) {
+        this.config = config;
+        this.plugins = plugins;
+        this.memory = memory;
+        this.layout = MemberLayout.of(config);
+        this.database = layout.snapDir().resolve("db");
+    }
+
+    /**
+     * Converts the data directory if it is in etcd's format. The caller must hold the member's
+     * lock.
+     *
+     * @throws ConfigException if the directory or the configuration does not allow a takeover
+     * @throws StorageException if etcd is running, its data is corrupt, or disk space or memory is
+     *     insufficient
+     */
+    public static void runIfNeeded(
+            ServerConfig config, PluginRegistry plugins, MemoryBudget memory) {
+        if (!MemberLayout.of(config).isEtcdFormat()) return;
+        String failure = "cannot take over the etcd data directory " + config.dataDir();
+        try {
+            new Takeover(config, plugins, memory).run();
+        } catch (IOException e) {
+            throw StorageException.of(failure, e);
+        } catch (UncheckedIOException e) {
+            throw StorageException.of(failure, e.getCause());
+        }
+    }
+
+    private void run() throws IOException {
+        requireDurable(config.storage().log(), Part.LOG);
+        requireDurable(config.storage().state(), Part.STATE);
+        long startNanos = System.nanoTime();
+        try (var replacement =
+                MemberReplacement.begin(layout, MemberReplacement.Kind.TAKEOVER, () -> {})) {
+            LOG.log(
+                    INFO,
+                    "taking over etcd data directory",
+                    LogFields.of("data-dir", layout.dataDir(), "wal-dir", layout.walDir()));
+            if (layout.etcdSegments().isEmpty()) requireNeverBootstrapped();
+            else convert(replacement.stageStores());
+            List<Path> backups = replacement.commit(MemberDescriptor.of(config));
+            LOG.log(
+                    INFO,
+                    "took over etcd data directory",
+                    LogFields.of(
+                            "original-files",
+                            backups.stream().map(Path::toString).toList(),
+                            "took",
+                            Duration.ofNanos(System.nanoTime() - startNanos)));
+        }
+    }
+
+    private void requireDurable(String plugin, Part part) {
+        if (plugins.findStoragePlugin(plugin, part).provider().capabilities().durable()) return;
+        throw new ConfigException(
+                ("%s holds etcd's data, but storage plugin \"%s\" does not persist data; choose a"
+                                + " durable plugin, or another --data-dir")
+                        .formatted(layout.dataDir(), plugin));
+    }
+
+    /** etcd creates its database before its WAL, so a failed first start leaves an empty one. */
+    private void requireNeverBootstrapped() throws IOException {
+        boolean hasData =
+                DataDirectory.listNames(layout.snapDir()).stream()
+                        .anyMatch(name -> name.contains(".snap"));
+        if (!hasData && Files.exists(database) && Files.size(database) > 0) {
+            try (BoltFile file = BoltFile.open(database);
+                    ReadView view = new BoltStateStore(file).view()) {
+                hasData = view.applied().index() > 0 || !new Membership(view).members().isEmpty();
+            }
+        }
+        if (!hasData) return;
+        throw new ConfigException(
+                ("%s holds etcd's data, but %s has no WAL; use the same --wal-dir as etcd, and"
+                                + " check that its volume is mounted. To start from a snapshot"
+                                + " file, use \"etcdutl snapshot restore\"")
+                        .formatted(layout.snapDir(), layout.walDir()));
+    }
+
+    private void convert(DataDirectory target) throws IOException {
+        requireSupportedRelease();
+        try (EtcdMember member = EtcdMember.open(layout.snapDir(), layout.walDir())) {
+            logRecovered(member);
+            MemberConverter converter = new MemberConverter(member);
+            DiskSpace.require(
+                    "the takeover",
+                    Map.of(
+                            target.logDir(), converter.estimatedLogBytes(),
+                            target.stateDir(), converter.estimatedStateBytes()));
+            Stores stores =
+                    Stores.open(
+                            config.storage(),
+                            target,
+                            plugins,
+                            memory,
+                            (timing, nanos) -> {},
+                            failure -> {});
+            try {
+                converter.writeTo(stores.log(), stores.state());
+            } finally {
+                stores.closeAll();
+            }
+        }
+    }
+
+    /** etcd 2 has no database, and 3.0 to 3.4 store no term in it. */
+    private void requireSupportedRelease() throws IOException {
+        if (!Files.exists(database)) {
+            throw new ConfigException(
+                    ("%s is missing; restore it, or remove this member and add it again with an"
+                                    + " empty data directory. For the data of etcd 2, see %s")
+                            .formatted(database, V2_GUIDE));
+        }
+        try (BoltFile file = BoltFile.open(database);
+                ReadView view = new BoltStateStore(file).view()) {
+            SnapshotImporter.requireSupportedVersion(file);
+            LogPosition applied = view.applied();
+            Membership membership = new Membership(view);
+            boolean isUnused = applied.index() == 0 && membership.clusterVersion().isEmpty();
+            if (applied.term() > 0 || isUnused) return;
+            // Members that are converted separately would diverge.
+            String alternative =
+                    membership.members().size() > 1
+                            ? "restore all members from the data of one, as "
+                                    + V2_GUIDE
+                                    + " describes"
+                            : restoreAdvice();
+            throw new ConfigException(
+                    ("%s was written by etcd 3.4 or earlier, and cannot be taken over in place;"
+                                    + " upgrade etcd to 3.5 first, or %s")
+                            .formatted(layout.dataDir(), alternative));
+        }
+    }
+
+    private String restoreAdvice() {
+        String members = config.bootstrap().initialCluster();
+        String peerUrls = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
+        String flags =
+                members.isEmpty() || members.equals(ServerConfig.Bootstrap.DEFAULT_CLUSTER)
+                        ? ""
+                        : " --name %s --initial-cluster %s --initial-advertise-peer-urls %s"
+                                .formatted(config.name(), members, peerUrls);
+        return ("convert the data with \"etcdutl snapshot restore %1$s --data-dir %1$s.new%2$s\","
+                        + " and start this server with --data-dir %1$s.new")
+                .formatted(layout.dataDir(), flags);
+    }
+
+    private static void logRecovered(EtcdMember member) {
+        LOG.log(
+                INFO,
+                "read etcd WAL",
+                LogFields.of(
+                        "cluster-id", Long.toHexString(member.identity().clusterId()),
+                        "local-member-id", Long.toHexString(member.identity().memberId()),
+                        "term", member.hardState().term(),
+                        "vote", Long.toHexString(member.hardState().vote()),
+                        "snapshot-index", member.snapshot().index(),
+                        "applied-index", member.applied().index(),
+                        "commit-index", member.hardState().commit(),
+                        "last-index", member.lastIndex(),
+                        "database", member.database().path()));
+    }
+}
