@@ -161,6 +161,7 @@ public final class Node implements AutoCloseable {
         components.v2Expirer.tick();
         components.authentication.tick();
         components.publisher.tick();
+        components.negotiator.tick();
         components.versionMonitor.tick();
         components.diskMonitor.tick();
         components.shutdown.tick();
@@ -181,7 +182,7 @@ public final class Node implements AutoCloseable {
                         "cluster-version",
                         clusterVersion.isEmpty()
                                 ? "to_be_decided"
-                                : ServerVersion.majorMinor(clusterVersion)));
+                                : ServerVersion.majorMinor(clusterVersion), "cluster-protocol-version", components.state.protocol().version()));
         List<Member> members = components.initialPeers;
         // Set the peers before the loops start, or this would overwrite membership changes that the
         // loops apply.
@@ -560,7 +561,7 @@ public final class Node implements AutoCloseable {
      * stops first.
      */
     public CompletableFuture<Void> ready() {
-        return components.publisher.ready();
+        return components.publisher.ready().thenCompose(_ -> components.negotiator.whenSettled());
     }
 
     private String clusterVersion() {
@@ -598,6 +599,7 @@ public final class Node implements AutoCloseable {
         components.proposer.close();
         components.authentication.close();
         components.publisher.stop();
+        components.negotiator.stop();
         components.leases.stop();
         components.renewalClient.close();
         components.peerClient.close();

@@ -1,12 +1,16 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
+import io.quorate.engine.node.protocol.ProtocolNegotiator;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.FirstStartValidator;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.apply.Checkpointer;
-import io.quorate.engine.node.apply.CompatibilityModeSwitch;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaseForwarder;
@@ -126,6 +130,7 @@ final class NodeComponents {
     final Proposer proposer;
     final MaintenanceOperations maintenance;
     final MemberPublisher publisher;
+    final ProtocolNegotiator negotiator;
     final ClusterVersionMonitor versionMonitor;
     final V2KeyExpirer v2Expirer;
     final Lessor lessor;
@@ -186,17 +191,13 @@ final class NodeComponents {
         // Identity and initial state.
         var etcdApplySettings =
                 new EtcdApplySettings(config.minLeaseTtl(), clusterSettings.maxLearners());
-        var modeSwitch =
-                new CompatibilityModeSwitch(
-                        log,
-                        state,
-                        clusterSettings
-                                .transportFactory()
-                                .filter(TransportFactory::supportsEtcdPeers)
-                                .map(present -> etcdApplySettings));
-        modeSwitch.applyCommittedEntriesInOldMode();
+        boolean isFirstStart = FirstStartValidator.isFirstStart(log, state.applied());
         var bootstrap = Bootstrap.of(config, clusterSettings, log, state);
-        modeSwitch.enterNewMode();
+        if (isFirstStart && mayHaveEtcdPeers(clusterSettings)) {
+            state.initializeProtocol(etcdApplySettings);
+        } else {
+            state.setEtcdSettings(etcdApplySettings);
+        }
         this.identity = bootstrap.identity();
         this.initialPeers = bootstrap.initialPeers();
         long memberId = identity.memberId();
@@ -267,12 +268,9 @@ final class NodeComponents {
                 new MemberPublisher(
                         identity, config, timeout, this::publishAttributes, shutdown::isStopping);
         var versionClient = new PeerVersionClient(memberId, state::members, peerClient);
-        this.versionMonitor =
-                new ClusterVersionMonitor(
-                        state,
-                        this::isLeader,
-                        shutdown::isStopping,
-                        proposer::propose,
+        boolean requestsEtcdProtocol = clusterSettings.transportFactory().filter(TransportFactory::supportsEtcdPeers).isPresent();
+        this.negotiator = new ProtocolNegotiator(memberId, requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST, config.electionTicks(), state);
+        this.versionMonitor = new ClusterVersionMonitor(state, () -> isLeader() && state.applied().term() == term(), shutdown::isStopping, command -> proposer.propose(command, term()), negotiator::nextVersion,
                         () ->
                                 CompletableFuture.supplyAsync(
                                         versionClient::fetchLowestVersion,
@@ -299,19 +297,14 @@ final class NodeComponents {
         // Raft, the peers, and the Raft and apply loops.
         var snapshots =
                 new OutgoingSnapshots(
-                        state::view,
-                        clusterSettings
-                                .transportFactory()
-                                .map(TransportFactory::snapshotFormat)
-                                .orElse(SnapshotFormat.NATIVE));
+                        state::view, new VersionedSnapshotFormat(clusterSettings.transportFactory().map(TransportFactory::etcdSnapshotFormat).orElse(SnapshotFormat.NATIVE)));
         var storage =
                 new RaftLogStorage(
                         log,
                         metrics.logBytesWritten::add,
                         memory.logBuffer().capacityBytes(),
                         state.applied().index(),
-                        bootstrap.conf(),
-                        snapshots);
+                        bootstrap.conf(), snapshots, () -> state.protocol().sinceIndex());
         RawNode rawNode = createRawNode(bootstrap, storage);
         this.peers = clusterSettings.transportFactory().map(this::createPeerManager);
         this.appendStatistics =
@@ -350,6 +343,12 @@ final class NodeComponents {
                         peers.map(present -> createLeaseForwarder()),
                         this::isLeader,
                         nanoTime);
+    }
+
+    /** Returns whether a new member must start at protocol version 0 instead of 1. */
+    private static boolean mayHaveEtcdPeers(ClusterSettings settings) {
+        return settings.transportFactory().isPresent()
+                && settings.clusterToJoin().filter(ExistingCluster::legacyLog).isEmpty();
     }
 
     /**
@@ -468,7 +467,7 @@ final class NodeComponents {
                 config.peerUrls(),
                 state,
                 inbox::postFromPeer,
-                shutdown::onRemoved,
+                shutdown::onRemoved, shutdown::fail, negotiator,
                 diskMonitor,
                 metrics.snapshots,
                 nanoTime,

@@ -55,6 +55,10 @@ final class NodeGauges {
                 "etcd_debugging_mvcc_compact_revision",
                 "The revision of the last compaction in store.",
                 () -> node.state().compactRevision());
+        registry.gauge(
+                "quorate_cluster_protocol_version",
+                "The cluster protocol version that this member has applied. 0 is compatible with etcd.",
+                () -> node.state().protocol().version());
         registerWatchGauges(registry, node.state().watches());
     }
 

@@ -1,5 +1,11 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
+import io.quorate.engine.node.snapshot.NewerClusterException;
+import io.quorate.engine.node.protocol.ProtocolNegotiator;
+import io.quorate.engine.node.protocol.ProtocolGate;
+import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
@@ -75,10 +81,16 @@ final class PeerManager implements PeerSender, AutoCloseable {
     /** Ticks between two checks for peers whose recorded URLs may be stale. */
     private static final int STALE_URL_CHECK_TICKS = 20;
 
+    private static final String LEGACY_PEER_WARNING =
+            "peer runs etcd or an earlier build and cannot follow the cluster protocol version;"
+                    + " upgrade it, or restart a member with --transport=rafthttp if it runs etcd";
+
     private final LogIdentity identity;
     private final StateMachine state;
     private final Consumer<RaftEvent> raftEventSink;
     private final Runnable onRemoved;
+    private final Consumer<Throwable> onFailure;
+    private final ProtocolGate gate;
     private final DiskSpaceMonitor diskMonitor;
     private final SnapshotMetrics metrics;
     private final LongSupplier nanoTime;
@@ -107,14 +119,14 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * @param raftEventSink receives the incoming messages
      * @param onRemoved called, possibly repeatedly, when a peer reports that this member was
      *     removed
+     * @param onFailure stops the member if the cluster is too new for this build
      */
     PeerManager(
             LogIdentity identity,
             List<String> peerUrls,
             StateMachine state,
             Consumer<RaftEvent> raftEventSink,
-            Runnable onRemoved,
-            DiskSpaceMonitor diskMonitor,
+            Runnable onRemoved, Consumer<Throwable> onFailure, ProtocolNegotiator negotiator, DiskSpaceMonitor diskMonitor,
             SnapshotMetrics metrics,
             LongSupplier nanoTime,
             TransportFactory transportFactory) {
@@ -122,8 +134,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.state = state;
         this.raftEventSink = raftEventSink;
         this.onRemoved = onRemoved;
+        this.onFailure = onFailure;
+        this.gate = new ProtocolGate(state, negotiator, transportFactory::usesEtcdProtocol);
         this.diskMonitor = diskMonitor;
-        this.snapshotFormat = transportFactory.snapshotFormat();
+        this.snapshotFormat = new VersionedSnapshotFormat(transportFactory.etcdSnapshotFormat());
         this.metrics = metrics;
         this.nanoTime = nanoTime;
         this.appendStatistics = new AppendStatistics(nanoTime);
@@ -232,9 +246,17 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     @Override
     public void send(Message message) {
-        byte[] bytes = RaftMessageCodec.encode(message);
+        Optional<Envelope> envelope = gate.wrap(message).filter(this::isDeliverable);
+        if (envelope.isEmpty()) return;
+        byte[] bytes = RaftMessageCodec.encode(envelope.get());
         appendStatistics.sent(message, bytes.length);
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
+    }
+
+    private boolean isDeliverable(Envelope envelope) {
+        if (!gate.isUndeliverable(envelope)) return true;
+        warnOnce(envelope.message().to(), LEGACY_PEER_WARNING);
+        return false;
     }
 
     @Override
@@ -246,12 +268,18 @@ final class PeerManager implements PeerSender, AutoCloseable {
     @Override
     public void sendSnapshot(Message message, ReadView view) {
         long to = message.to();
+        Envelope envelope = gate.wrapSnapshot(message, ClusterProtocol.load(view).version());
+        if (!isDeliverable(envelope)) {
+            view.close();
+            raftEventSink.accept(new RaftEvent.SnapshotSent(to, false));
+            return;
+        }
         LOG.log(INFO, "sending database snapshot", logFields(to, message.requireSnapshot()));
         SnapshotMetrics.Transfer transfer = metrics.startSend(to);
         long start = nanoTime.getAsLong();
         transport
                 .sendSnapshot(
-                        to, RaftMessageCodec.encode(message), new ViewBody(view, snapshotFormat))
+                        to, RaftMessageCodec.encode(envelope), new ViewBody(view, snapshotFormat))
                 .whenComplete((done, thrown) -> {
                     transfer.end(thrown == null, nanoTime.getAsLong() - start);
                     if (thrown == null) {
@@ -369,14 +397,18 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
         private void decodeInto(long from, byte[] bytes, List<Message> target) {
             try {
-                Message message = RaftMessageCodec.decode(bytes);
+                Envelope envelope = RaftMessageCodec.decodeEnvelope(bytes);
+                Message message = envelope.message();
                 PeerMessageValidator.validate(message, false);
-                if (message.to() == identity.memberId()) {
-                    appendStatistics.received(message, bytes.length);
-                    if (message.type() == MessageType.PROP) {
-                        addValidProposalEntries(from, message, target);
-                    } else target.add(message);
+                if (message.to() != identity.memberId()) return;
+                if (!gate.accept(from, envelope)) {
+                    warnOnce(from, "dropped entries of another cluster protocol version; if this persists, upgrade all members to the same build");
+                    return;
                 }
+                appendStatistics.received(message, bytes.length);
+                if (message.type() == MessageType.PROP) {
+                    addValidProposalEntries(from, message, target);
+                } else target.add(message);
             } catch (IllegalArgumentException e) {
                 warnOnce(from, "dropped an invalid or unknown Raft message: " + e.getMessage());
             }
@@ -470,6 +502,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 installer.prepare();
                 diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
                 staged = true;
+            } catch (NewerClusterException e) {
+                onFailure.accept(new StorageException.IncompatibleFormatException(String.valueOf(e.getMessage())));
+                throw e;
             } catch (IOException
                     | StorageException.IncompatibleFormatException
                     | StorageException.CorruptionException e) {

@@ -1,5 +1,7 @@
 package io.quorate.engine.node;
 
+import java.util.OptionalInt;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.putCommand;
 
@@ -20,7 +22,6 @@ import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.api.proto.internal.Request;
 import io.quorate.api.proto.internal.RequestHeader;
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.node.apply.CompatibilityModeSwitch;
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
@@ -33,7 +34,6 @@ import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.compat.CompatibilityMode;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Alarm;
@@ -69,8 +69,7 @@ import java.util.function.Supplier;
  * docs/reference/mixed-clusters.md.
  */
 final class MixedClusterApplyTest {
-    private static final Optional<EtcdApplySettings> ETCD_SETTINGS =
-            Optional.of(new EtcdApplySettings(2, 2));
+    
     private static final Command V2_WRITE =
             new Command.V2Write(new V2Command.Create("/1/a", "b", false, false, 0, 0));
 
@@ -82,7 +81,7 @@ final class MixedClusterApplyTest {
     @BeforeEach
     void bootstrapCluster() {
         log.initialize(new LogIdentity(1, 0xa));
-        new CompatibilityModeSwitch(log, state, ETCD_SETTINGS).enterNewMode();
+        state.initializeProtocol(new EtcdApplySettings(2, 2));
         apply(memberAdd(0xa, false));
     }
 
@@ -294,9 +293,19 @@ final class MixedClusterApplyTest {
         monitor.updateIfNeeded();
         assertEquals(Optional.of("3.5.0"), state.clusterVersion());
 
-        state.setCompatibilityMode(Optional.empty());
-        monitor.updateIfNeeded();
+        }
+
+    @Test
+    void returnToVersion0RestoresTheEtcdClusterVersion() {
+        setClusterVersion("3.5.0");
+        changeProtocol(2);
         assertEquals(Optional.of("3.7.0"), state.clusterVersion());
+        assertEquals(state.protocol(), StateMachine.open(store).protocol());
+
+        changeProtocol(0);
+        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertEquals(state.applied().index(), state.protocol().sinceIndex());
+        assertEquals(state.protocol(), StateMachine.open(store).protocol());
     }
 
     @Test
@@ -315,24 +324,49 @@ final class MixedClusterApplyTest {
     }
 
     @Test
-    void modeSwitchAppliesAndCompactsOldEntries() {
-        append(
-                EntryType.NORMAL,
-                CommandCodec.encode(1, new Command.LeaseGrant(7, 1), Caller.ANONYMOUS));
+    void replayAppliesEachEntryByTheRulesOfItsVersion() {
+        for (Command command : List.of(
+                new Command.LeaseGrant(7, 1),
+                new Command.ClusterVersion("3.7.0", OptionalInt.of(2)),
+                new Command.LeaseGrant(8, 1),
+                new Command.ClusterVersion("3.7.0", OptionalInt.of(0)),
+                new Command.LeaseGrant(9, 1))) {
+            append(EntryType.NORMAL, CommandCodec.encode(1, command, Caller.ANONYMOUS));
+        }
         StateMachine restarted = StateMachine.open(store);
-
-        var modeSwitch = new CompatibilityModeSwitch(log, restarted, Optional.empty());
-        modeSwitch.applyCommittedEntriesInOldMode();
-        modeSwitch.enterNewMode();
+        LogReplayer.replay(log, restarted, any -> true);
 
         assertEquals(2, restarted.lease(7).orElseThrow().ttl());
-        assertEquals(2, log.baseIndex());
-        assertEquals(
-                new CompatibilityMode(Optional.empty(), 2),
-                StateMachine.open(store).compatibilityMode());
+        assertEquals(1, restarted.lease(8).orElseThrow().ttl());
+        assertEquals(2, restarted.lease(9).orElseThrow().ttl());
+    }
+
+    @Test
+    void nativeEntryThatFollowsAReturnToVersion0IsSkipped() {
+        changeProtocol(2);
+        changeProtocol(0);
+        byte[] data = CommandCodec.encode(1, V2_WRITE, Caller.ANONYMOUS);
+        append(EntryType.NORMAL, CommandCodec.withRequiredProtocol(data, 1));
+        LogReplayer.replay(log, state, any -> true);
+
+        assertEquals(0, state.v2Store().index());
+        assertEquals(log.lastIndex(), state.protocol().sinceIndex());
+    }
+
+    @Test
+    void laterProtocolVersionStopsTheMember() {
+        assertStopsWithoutApplying("upgrade this member", () -> changeProtocol(ClusterProtocol.LATEST + 1));
+    }
+
+    private void changeProtocol(int version) {
+        versionMonitor(OptionalInt.of(version), Optional::empty).tick();
     }
 
     private ClusterVersionMonitor versionMonitor(Supplier<Optional<String>> lowestVersion) {
+        return versionMonitor(OptionalInt.empty(), lowestVersion);
+    }
+
+    private ClusterVersionMonitor versionMonitor(OptionalInt nextProtocol, Supplier<Optional<String>> lowestVersion) {
         return new ClusterVersionMonitor(
                 state,
                 () -> true,
@@ -341,7 +375,7 @@ final class MixedClusterApplyTest {
                     apply(command);
                     return CompletableFuture.completedFuture(null);
                 },
-                () -> CompletableFuture.completedFuture(lowestVersion.get()));
+                () -> nextProtocol.stream().filter(version -> version != state.protocol().version()).findFirst(), () -> CompletableFuture.completedFuture(lowestVersion.get()));
     }
 
     private void assertStopsWithoutApplying(String expectedMessagePart, Runnable applyEntry) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -53,8 +54,7 @@ final class PeerManagerTest {
                             List.of("http://member:1"),
                             state,
                             event -> {},
-                            () -> {},
-                            new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                            () -> {}, failure -> {}, new ProtocolNegotiator(1, 2, 10, state), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                             new NodeMetrics(new MetricRegistry()).snapshots,
                             () -> 0,
                             (clusterId, self, handler) -> {
@@ -95,8 +95,7 @@ final class PeerManagerTest {
                                 List.of("http://member:1"),
                                 state,
                                 events::add,
-                                () -> {},
-                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                () -> {}, failure -> {}, new ProtocolNegotiator(1, 2, 10, state), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
                                 (clusterId, self, handler) -> {
@@ -130,8 +129,7 @@ final class PeerManagerTest {
                                 List.of("http://member:1"),
                                 state,
                                 event -> {},
-                                () -> {},
-                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                () -> {}, failure -> {}, new ProtocolNegotiator(1, 2, 10, state), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
                                 (clusterId, self, handler) -> {

@@ -51,14 +51,14 @@ public final class EtcdCompatibility {
      * @throws UnsupportedEntryException if the effect on etcd members cannot be determined
      */
     public Command effectiveCommand(Command command, Caller caller, boolean hasWaiter) {
-        if (!state.compatibilityMode().isEtcdCompatible()) return command;
-        long minTtl = state.compatibilityMode().etcdSettings().orElseThrow().minLeaseTtl();
+        if (!state.protocol().isEtcdCompatible()) return command;
+        long minTtl = state.protocol().etcdSettings().minLeaseTtl();
         return switch (command) {
             case Command.LeaseGrant(long id, long ttl) when ttl < minTtl ->
                     new Command.LeaseGrant(id, minTtl);
             case Command.Txn txn when hasProposerOnlyReads(txn) ->
                     hasWaiter && canRead(txn, caller) ? txn : withoutReads(txn);
-            case Command.ClusterVersion(String version)
+            case Command.ClusterVersion(String version, var _)
                     when EtcdReleaseLine.of(version) == EtcdReleaseLine.LATER ->
                     throw new UnsupportedEntryException("the cluster version " + version);
             case AuthCommand.RoleGrantPermission grant when isAmbiguousGrant(grant, caller) ->
@@ -81,7 +81,7 @@ public final class EtcdCompatibility {
             case Command.Downgrade(DowngradeInfo info) when isV35 && info.enabled() ->
                     Optional.of("a downgrade below 3.5; migrate back to etcd first");
             case Command.RaiseAlarm(Alarm alarm)
-                    when alarm.type() < Alarm.NONE || alarm.type() > Alarm.CORRUPT ->
+                    when !isKnownToEtcd(alarm) ->
                     Optional.of("an alarm other than NOSPACE and CORRUPT");
             case AuthCommand.RoleGrantPermission grant when isAmbiguousGrant(grant, caller) ->
                     Optional.of(AMBIGUOUS_GRANT_REASON);
@@ -89,6 +89,23 @@ public final class EtcdCompatibility {
             case Command.MemberUpdate update -> findIncompatibility(update.peerUrls());
             default -> Optional.empty();
         };
+    }
+
+    /**
+     * Returns whether a command that was proposed in native mode must be rejected if the cluster
+     * returns to protocol version 0 before it is applied. This covers every normal entry for which
+     * {@link #findIncompatibility} can find a reason in some state.
+     */
+    public static boolean needsNativeMode(Command command) {
+        return switch (command) {
+            case Command.V2Write _, Command.Downgrade _, AuthCommand.RoleGrantPermission _ -> true;
+            case Command.RaiseAlarm(Alarm alarm) -> !isKnownToEtcd(alarm);
+            default -> false;
+        };
+    }
+
+    private static boolean isKnownToEtcd(Alarm alarm) {
+        return alarm.type() >= Alarm.NONE && alarm.type() <= Alarm.CORRUPT;
     }
 
     private static Optional<String> findIncompatibility(List<String> peerUrls) {

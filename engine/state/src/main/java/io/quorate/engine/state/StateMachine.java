@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -7,7 +8,6 @@ import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.compat.CompatibilityMode;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.index.KeyIndex;
@@ -108,7 +108,7 @@ public final class StateMachine implements AutoCloseable {
     private final WatchHub watches;
 
     private volatile IndexSnapshot snapshot;
-    private volatile CompatibilityMode compatibilityMode;
+    private volatile ClusterProtocol protocol;
     private Runnable spillAction = () -> IoThread.await(commit(StateStore.Durability.LAZY));
 
     /**
@@ -122,10 +122,11 @@ public final class StateMachine implements AutoCloseable {
             StateStore store, ReadView view, StateOptions options, Executor dispatcher) {
         this.store = store;
         this.options = options;
+        // First, because a later protocol version may have other record formats.
+        this.protocol = ClusterProtocol.load(view);
         this.history = new EventHistory(0, options.historyBytes());
         this.components = loadComponents(view, new LeaseStore());
         this.v2Store = new PersistentV2Store(view);
-        this.compatibilityMode = CompatibilityMode.load(components.meta());
         publish(store.applied());
         pins.advance(compactRevision());
         this.watches =
@@ -163,6 +164,8 @@ public final class StateMachine implements AutoCloseable {
      * @param dispatcher runs the short tasks that deliver watch events; must run them promptly and
      *     never reject one
      * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
+     * @throws io.quorate.spi.storage.StorageException.IncompatibleFormatException if this build does
+     *     not support the store's cluster protocol version
      * @throws io.quorate.spi.storage.StorageException.FatalException if the state does not fit in
      *     the heap
      */
@@ -177,22 +180,38 @@ public final class StateMachine implements AutoCloseable {
         return new PersistentV2Store(view).store();
     }
 
-    /** Returns the mode in which commands are applied. */
-    public CompatibilityMode compatibilityMode() {
-        return compatibilityMode;
+    /** Returns the cluster protocol, which selects the rules by which commands are applied. */
+    public ClusterProtocol protocol() {
+        return protocol;
     }
 
     /**
-     * Sets the mode for subsequent commands. It is persisted by the next commit. Apply thread only.
-     *
-     * @param etcd the settings of the etcd members in a mixed cluster, or empty for native mode
+     * Durably puts an empty store at protocol version 0. Call it before the first entry is written
+     * to the log, because a store without a version is at version 1.
      */
-    public void setCompatibilityMode(Optional<EtcdApplySettings> etcd) {
-        boolean sameMode = etcd.isPresent() == compatibilityMode.isEtcdCompatible();
-        compatibilityMode =
-                new CompatibilityMode(
-                        etcd, sameMode ? compatibilityMode.sinceIndex() : applied().index());
-        putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());
+    public void initializeProtocol(EtcdApplySettings settings) {
+        setProtocol(ClusterProtocol.ETCD_COMPATIBLE.withEtcdSettings(settings));
+        IoThread.await(commit(StateStore.Durability.SYNC));
+    }
+
+    /**
+     * Sets this member's settings for protocol version 0. A change is flushed, so that offline tools
+     * replay the log with the same settings. Apply thread only.
+     */
+    public void setEtcdSettings(EtcdApplySettings settings) {
+        if (protocol.etcdSettings().equals(settings)) return;
+        if (protocol.version() == ClusterProtocol.LEGACY) {
+            // The record of this version has no settings.
+            protocol = protocol.withEtcdSettings(settings);
+        } else {
+            setProtocol(protocol.withEtcdSettings(settings));
+            IoThread.await(commit(StateStore.Durability.SYNC));
+        }
+    }
+
+    private void setProtocol(ClusterProtocol newProtocol) {
+        protocol = newProtocol;
+        putMeta(ClusterProtocol.META_KEY, newProtocol.encode());
     }
 
     /** Returns the group of etcd releases that the {@link #clusterVersion} belongs to. */
@@ -287,7 +306,10 @@ public final class StateMachine implements AutoCloseable {
                 yield recordClusterChange(1);
             }
             case Command.ClusterVersion version -> {
+                EtcdReleaseLine release = etcdReleaseLine();
                 membership.apply(version, batch);
+                version.protocolVersion()
+                        .ifPresent(to -> setProtocol(protocol.withVersion(to, position.index(), release)));
                 yield recordClusterChange(1);
             }
             case Command.RaiseAlarm(Alarm alarm) -> alarmResult(alarms.raise(alarm, batch));
@@ -318,8 +340,7 @@ public final class StateMachine implements AutoCloseable {
                 .apply(
                         command,
                         writer.revision(),
-                        position.index(),
-                        compatibilityMode.isEtcdCompatible(),
+                        position.index(), protocol,
                         writer.batch());
     }
 
@@ -345,7 +366,7 @@ public final class StateMachine implements AutoCloseable {
      */
     private Result.Done recordClusterChange(int v2IndexCount) {
         WriteBatch batch = components.writer().batch();
-        if (compatibilityMode.isEtcdCompatible() && !etcdReleaseLine().hasV2Store()) {
+        if (protocol.isEtcdCompatible() && !etcdReleaseLine().hasV2Store()) {
             // Snapshots of these etcd versions have no v2 index, so advancing it would make members
             // that install a snapshot diverge from the others.
             v2Store.resetIfEmpty(batch);
@@ -360,10 +381,10 @@ public final class StateMachine implements AutoCloseable {
      * so that no local setting affects the outcome of an entry.
      */
     private int maxLearners() {
-        if (!compatibilityMode.isEtcdCompatible()) return Integer.MAX_VALUE;
+        if (!protocol.isEtcdCompatible()) return Integer.MAX_VALUE;
         return etcdReleaseLine() == EtcdReleaseLine.V3_5
                 ? 1
-                : compatibilityMode.etcdSettings().orElseThrow().maxLearners();
+                : protocol.etcdSettings().maxLearners();
     }
 
     private Result.Alarms alarmResult(List<Alarm> changedAlarms) {
@@ -399,6 +420,15 @@ public final class StateMachine implements AutoCloseable {
         snapshot =
                 new IndexSnapshot(
                         current.root(), current.revision(), current.compactRevision(), position);
+    }
+
+    /**
+     * Skips an entry that was proposed at a higher protocol version than the current one. etcd
+     * members cannot apply it, so peers that lack it will get a snapshot.
+     */
+    public void skipIncompatible(LogPosition position) {
+        setProtocol(protocol.withSinceIndex(position.index()));
+        skip(position);
     }
 
     /**
@@ -914,16 +944,13 @@ public final class StateMachine implements AutoCloseable {
      * resume after the last revision that they received. Apply thread only.
      */
     public void installSnapshot(SnapshotInstaller installer) {
+        EtcdApplySettings ownSettings = protocol.etcdSettings();
         watches.replaceState(() -> {
             pins.revokeAll();
             installer.commit();
             reload();
         });
-        // An etcd snapshot lacks the compatibility mode. Persist it, or a restart would replay the
-        // log in native mode.
-        if (compatibilityMode.isEtcdCompatible()) {
-            IoThread.await(commit(StateStore.Durability.SYNC));
-        }
+        setEtcdSettings(ownSettings);
     }
 
     private void reload() {
@@ -934,9 +961,7 @@ public final class StateMachine implements AutoCloseable {
         try (ReadView view = HeapGuard.guard(store.view())) {
             components = loadComponents(view, components.leases());
             v2Store.reloadFrom(view);
-            if (!CompatibilityMode.load(components.meta()).equals(compatibilityMode)) {
-                putMeta(CompatibilityMode.META_KEY, compatibilityMode.encode());
-            }
+            protocol = ClusterProtocol.load(view);
             committedCompactRevision = -1;
             publish(view.applied());
             pins.advance(compactRevision());

@@ -1,6 +1,6 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
@@ -23,7 +23,7 @@ final class StoreHasher {
                     "term",
                     "storageVersion",
                     "confState",
-                    CompatibilityMode.META_KEY,
+                    ClusterProtocol.META_KEY,
                     StateMachine.AUTH_ENABLED_AT_KEY);
     private static final List<Keyspace> KEYSPACES_BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();

@@ -1,6 +1,6 @@
 package io.quorate.engine.formats.bbolt;
 
-import io.quorate.engine.state.compat.CompatibilityMode;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -116,7 +116,7 @@ public final class SnapshotExporter implements BoltContent {
 
     private Map<byte[], byte[]> metaBucket() {
         Map<byte[], byte[]> meta = readAll(Keyspaces.META);
-        meta.remove(utf8(CompatibilityMode.META_KEY));
+        meta.remove(utf8(ClusterProtocol.META_KEY));
         meta.put(CONSISTENT_INDEX_KEY, encodeLong(view.applied().index()));
         meta.put(TERM_KEY, encodeLong(view.applied().term()));
         meta.computeIfAbsent(CONF_STATE_KEY, missing -> confStateJson());

@@ -1,5 +1,6 @@
 package io.quorate.engine.formats.bbolt;
 
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.KeyRecords;
@@ -25,7 +26,7 @@ import java.util.regex.Pattern;
 /**
  * Imports a snapshot file into the state store of a new cluster, as {@code etcdutl snapshot
  * restore} does. Keys and related data are copied unchanged, the members are replaced, and metadata
- * about the old cluster's log is dropped.
+ * about the old cluster's log is dropped. The imported state is at cluster protocol version 0.
  */
 public final class SnapshotImporter {
     private static final byte[] SCHEDULED_COMPACTION_KEY = utf8("scheduledCompactRev");
@@ -198,6 +199,7 @@ public final class SnapshotImporter {
                 if (!EXCLUDED_META_KEYS.contains(name)) meta.put(cursor.key(), cursor.value());
             }
         }
+        meta.put(utf8(ClusterProtocol.META_KEY), ClusterProtocol.ETCD_COMPATIBLE.encode());
         if (bumpedRevision.isPresent()) {
             meta.put(SCHEDULED_COMPACTION_KEY, KeyRecords.revisionKey(bumpedRevision.getAsLong()));
         }

@@ -402,6 +402,13 @@ public final class ApplyLoop implements EventLoop {
             state.skip(position);
             return;
         }
+        if (EntryDecoder.isIncompatible(entry, request.requireCommand(), state)) {
+            state.skipIncompatible(position);
+            if (proposal != null) {
+                completions.add(new Completion(proposal, null, EtcdError.NOT_CAPABLE.exception()));
+            }
+            return;
+        }
         Command command = effectiveCommand(entry, request, compatibility, proposal != null);
         if (proposal != null && command != request.command() && command instanceof Command.Txn) {
             // The transaction's reads became invalid after validation, and the other members apply

@@ -85,7 +85,9 @@ public final class ApplyObserver {
             case Command.MemberUpdate update -> {}
             case Command.MemberPromote promote -> {}
             case Command.MemberAttributes attributes -> {}
-            case Command.ClusterVersion(String version) -> onClusterVersionChanged(version);
+            case Command.ClusterVersion(String version, var _) -> {
+                if (!version.equals(clusterVersion)) onClusterVersionChanged(version);
+            }
             case Command.RaiseAlarm raise -> updateMetrics((Result.Alarms) result, 1);
             case Command.ClearAlarm clear -> updateMetrics((Result.Alarms) result, 0);
             case Command.Downgrade downgrade -> onVersionChangeNeeded.run();

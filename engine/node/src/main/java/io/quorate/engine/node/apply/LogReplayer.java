@@ -84,6 +84,10 @@ public final class LogReplayer {
             state.skip(position);
             return;
         }
+        if (EntryDecoder.isIncompatible(entry, request.requireCommand(), state)) {
+            state.skipIncompatible(position);
+            return;
+        }
         try {
             Command command =
                     ApplyLoop.effectiveCommand(entry, request, new EtcdCompatibility(state), false);

@@ -1,5 +1,9 @@
 package io.quorate.engine.node.codec;
 
+import com.google.protobuf.UnknownFieldSet;
+import java.nio.ByteBuffer;
+import java.util.OptionalInt;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
@@ -63,6 +67,15 @@ public final class CommandCodec {
     /** The deepest nesting of transactions that {@link #decode} accepts. */
     public static final int MAX_TXN_DEPTH = (MAX_MESSAGE_DEPTH - 1) / 2;
 
+    /**
+     * The tag of varint field 2000, which etcd does not use. An entry that etcd must not apply
+     * begins with this tag and one byte for the protocol version that it requires.
+     */
+    private static final byte[] REQUIRED_PROTOCOL_TAG = {(byte) 0x80, 0x7d};
+
+    /** The field of a {@code ClusterVersionSetRequest} that sets the protocol version. */
+    private static final int PROTOCOL_VERSION_FIELD = 2000;
+
     private CommandCodec() {}
 
     /** A decoded command and the caller that issued it. */
@@ -115,9 +128,7 @@ public final class CommandCodec {
                                             Attributes.newBuilder()
                                                     .setName(name)
                                                     .addAllClientUrls(clientUrls)));
-            case Command.ClusterVersion(String version) ->
-                    request.setClusterVersionSet(
-                            ClusterVersionSetRequest.newBuilder().setVer(version));
+            case Command.ClusterVersion version -> request.setClusterVersionSet(encode(version));
             case Command.RaiseAlarm(Alarm alarm) ->
                     request.setAlarm(encode(AlarmRequest.AlarmAction.ACTIVATE, alarm));
             case Command.ClearAlarm(Alarm alarm) ->
@@ -134,7 +145,47 @@ public final class CommandCodec {
             case Command.MemberUpdate update -> throw unexpectedMembershipChange(update);
             case Command.MemberPromote promote -> throw unexpectedMembershipChange(promote);
         }
-        return request.build().toByteArray();
+        byte[] data = request.build().toByteArray();
+        if (command instanceof Command.ClusterVersion(var _, OptionalInt protocolVersion) && protocolVersion.isPresent()) {
+            return withRequiredProtocol(data, Math.max(ClusterProtocol.NEGOTIATED, protocolVersion.getAsInt()));
+        }
+        return data;
+    }
+
+    /** Returns a copy of entry data that requires a cluster protocol version, from 1 to 127. */
+    public static byte[] withRequiredProtocol(byte[] data, int version) {
+        return ByteBuffer.allocate(REQUIRED_PROTOCOL_TAG.length + 1 + data.length)
+                .put(REQUIRED_PROTOCOL_TAG)
+                .put((byte) version)
+                .put(data)
+                .array();
+    }
+
+    /**
+     * Returns the cluster protocol version that a member must support to receive a normal entry.
+     * Takes constant time.
+     *
+     * @return 0 if etcd may receive the entry
+     */
+    public static int requiredProtocol(byte[] data) {
+        boolean hasTag = data.length > REQUIRED_PROTOCOL_TAG.length && data[0] == REQUIRED_PROTOCOL_TAG[0] && data[1] == REQUIRED_PROTOCOL_TAG[1];
+        return hasTag ? Byte.toUnsignedInt(data[REQUIRED_PROTOCOL_TAG.length]) : ClusterProtocol.ETCD;
+    }
+
+    private static ClusterVersionSetRequest encode(Command.ClusterVersion command) {
+        var extensions = UnknownFieldSet.newBuilder();
+        command.protocolVersion().ifPresent(version -> extensions.mergeVarintField(PROTOCOL_VERSION_FIELD, version));
+        return ClusterVersionSetRequest.newBuilder().setVer(command.version()).setUnknownFields(extensions.build()).build();
+    }
+
+    private static Command decode(ClusterVersionSetRequest request) {
+        List<Long> values = request.getUnknownFields().getField(PROTOCOL_VERSION_FIELD).getVarintList();
+        if (values.isEmpty()) return new Command.ClusterVersion(request.getVer());
+        long version = values.getLast();
+        if (version < 0 || version > ClusterProtocol.LATEST) {
+            throw new UnsupportedEntryException("the cluster protocol version " + version);
+        }
+        return new Command.ClusterVersion(request.getVer(), OptionalInt.of((int) version));
     }
 
     private static IllegalArgumentException unexpectedMembershipChange(Command change) {
@@ -193,6 +244,9 @@ public final class CommandCodec {
     static Request decode(byte[] data, boolean mixedCluster) throws InvalidProtocolBufferException {
         Optional<Request> legacyRequest = LegacyV2EntryDecoder.decode(data);
         if (legacyRequest.isPresent()) return legacyRequest.get();
+        if (requiredProtocol(data) > ClusterProtocol.LATEST) {
+            throw new UnsupportedEntryException(ClusterProtocol.unsupportedMessage(requiredProtocol(data)));
+        }
         CodedInputStream in = CodedInputStream.newInstance(data);
         in.setRecursionLimit(MAX_MESSAGE_DEPTH);
         InternalRaftRequest request = InternalRaftRequest.parser().parseFrom(in);
@@ -248,7 +302,7 @@ public final class CommandCodec {
                     List.copyOf(attributes.getClientUrlsList()));
         }
         if (request.hasClusterVersionSet()) {
-            return new Command.ClusterVersion(request.getClusterVersionSet().getVer());
+            return decode(request.getClusterVersionSet());
         }
         if (request.hasAlarm()) {
             return decode(request.getAlarm());

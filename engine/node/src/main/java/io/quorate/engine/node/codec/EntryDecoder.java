@@ -1,5 +1,6 @@
 package io.quorate.engine.node.codec;
 
+import io.quorate.engine.state.command.Command;
 import static java.lang.System.Logger.Level.WARNING;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -60,7 +61,7 @@ public final class EntryDecoder {
      */
     public static CommandCodec.Request parse(byte[] data, StateMachine state)
             throws InvalidProtocolBufferException {
-        if (!state.compatibilityMode().isEtcdCompatible()) return CommandCodec.decode(data);
+        if (!state.protocol().isEtcdCompatible()) return CommandCodec.decode(data);
         try {
             return CommandCodec.decode(data, true);
         } catch (InvalidProtocolBufferException e) {
@@ -69,9 +70,18 @@ public final class EntryDecoder {
         }
     }
 
+    /**
+     * Returns whether an entry was proposed at a higher protocol version than the one at which it is
+     * applied. Such an entry must be passed to {@link StateMachine#skipIncompatible}.
+     */
+    public static boolean isIncompatible(Entry entry, Command command, StateMachine state) {
+        return CommandCodec.requiredProtocol(entry.data()) > state.protocol().version()
+                && !(command instanceof Command.ClusterVersion);
+    }
+
     private static CommandCodec.Request handleMalformed(
             Entry entry, StateMachine state, Exception e) {
-        if (state.compatibilityMode().isEtcdCompatible()) throw unsupportedEntryError(entry, e);
+        if (state.protocol().isEtcdCompatible()) throw unsupportedEntryError(entry, e);
         LOG.log(
                 WARNING,
                 "skipped a malformed Raft log entry",

@@ -24,7 +24,8 @@ import java.util.List;
  *
  * <p>The type is written first, so that a transport can inspect it. Numeric fields are written even
  * if they are 0, as in etcd 3.5 and 3.6, and are optional when decoding. The responses of storage
- * messages are local and are not encoded.
+ * messages are local and are not encoded. An {@link Envelope} adds two fields, which etcd ignores,
+ * and may add an offset to the type.
  */
 public final class RaftMessageCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -45,6 +46,13 @@ public final class RaftMessageCodec {
     private static final int CONTEXT = 12 << 3 | BYTES;
     private static final int VOTE = 13 << 3 | VARINT;
 
+    // The tags of Quorate's own fields, which take two bytes.
+    private static final int VERSION = 1000 << 3 | VARINT;
+    private static final int REQUESTED_VERSION = 1001 << 3 | VARINT;
+
+    /** Added to the type of a restricted message. */
+    private static final int RESTRICTED_TYPE_OFFSET = 64;
+
     // Field tags of an entry.
     private static final int ENTRY_TYPE = 1 << 3 | VARINT;
     private static final int ENTRY_TERM = 2 << 3 | VARINT;
@@ -57,15 +65,24 @@ public final class RaftMessageCodec {
 
     private RaftMessageCodec() {}
 
+    /** Encodes a message without extensions. */
     public static byte[] encode(Message message) {
+        return encode(Envelope.of(message, false));
+    }
+
+    /** Encodes a message with its extensions. */
+    public static byte[] encode(Envelope envelope) {
+        Message message = envelope.message();
         byte[] snapshot =
                 message.snapshot() == null
                         ? EMPTY
                         : SnapshotMetadataCodec.encode(message.snapshot());
-        byte[] bytes = new byte[Math.toIntExact(encodedSize(message) + encodedSize(snapshot))];
+        long size = encodedSize(message) + encodedSize(snapshot) + versionSize(envelope.version()) + versionSize(envelope.requestedVersion());
+        byte[] bytes = new byte[Math.toIntExact(size)];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            writeField(out, TYPE, message.type().ordinal());
+            int typeOffset = envelope.restricted() ? RESTRICTED_TYPE_OFFSET : 0;
+            writeField(out, TYPE, message.type().ordinal() + typeOffset);
             writeField(out, TO, message.to());
             writeField(out, FROM, message.from());
             writeField(out, TERM, message.term());
@@ -84,6 +101,8 @@ public final class RaftMessageCodec {
             writeField(out, REJECT_HINT, message.rejectHint());
             writeField(out, CONTEXT, message.context());
             writeField(out, VOTE, message.vote());
+            writeVersion(out, VERSION, envelope.version());
+            writeVersion(out, REQUESTED_VERSION, envelope.requestedVersion());
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
         }
@@ -101,6 +120,16 @@ public final class RaftMessageCodec {
         if (bytes.length == 0) return;
         out.write((byte) tag);
         out.writeByteArrayNoTag(bytes);
+    }
+
+    private static void writeVersion(CodedOutputStream out, int tag, int version) throws IOException {
+        if (version == Envelope.NO_VERSION) return;
+        out.writeUInt32NoTag(tag);
+        out.writeUInt32NoTag(version);
+    }
+
+    private static int versionSize(int version) {
+        return version == Envelope.NO_VERSION ? 0 : 2 + CodedOutputStream.computeUInt32SizeNoTag(version);
     }
 
     /** Returns the encoded size, excluding the snapshot. */
@@ -148,6 +177,11 @@ public final class RaftMessageCodec {
      *     faulty or runs an incompatible release
      */
     public static Message decode(byte[] bytes) {
+        return decodeEnvelope(bytes).message();
+    }
+
+    /** Like {@link #decode}, but also returns the extensions. */
+    public static Envelope decodeEnvelope(byte[] bytes) {
         try {
             return readMessage(CodedInputStream.newInstance(bytes));
         } catch (IOException e) {
@@ -155,8 +189,11 @@ public final class RaftMessageCodec {
         }
     }
 
-    private static Message readMessage(CodedInputStream in) throws IOException {
+    private static Envelope readMessage(CodedInputStream in) throws IOException {
         MessageType type = null;
+        boolean restricted = false;
+        int version = Envelope.NO_VERSION;
+        int requestedVersion = Envelope.NO_VERSION;
         long to = 0;
         long from = 0;
         long term = 0;
@@ -171,7 +208,12 @@ public final class RaftMessageCodec {
         List<Entry> entries = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case TYPE -> type = byOrdinal(MESSAGE_TYPES, in.readUInt64(), "message");
+                case TYPE -> {
+                    long number = in.readUInt64();
+                    long restrictedOrdinal = number - RESTRICTED_TYPE_OFFSET;
+                    restricted = restrictedOrdinal >= 0 && restrictedOrdinal < MESSAGE_TYPES.length;
+                    type = byOrdinal(MESSAGE_TYPES, restricted ? restrictedOrdinal : number, "message");
+                }
                 case TO -> to = in.readUInt64();
                 case FROM -> from = in.readUInt64();
                 case TERM -> term = in.readUInt64();
@@ -184,11 +226,13 @@ public final class RaftMessageCodec {
                 case REJECT_HINT -> rejectHint = in.readUInt64();
                 case CONTEXT -> context = in.readByteArray();
                 case VOTE -> vote = in.readUInt64();
+                case VERSION -> version = in.readUInt32();
+                case REQUESTED_VERSION -> requestedVersion = in.readUInt32();
                 default -> in.skipField(tag);
             }
         }
         if (type == null) throw new IllegalArgumentException("message has no type");
-        return new Message(
+        var message = new Message(
                 type,
                 to,
                 from,
@@ -201,8 +245,8 @@ public final class RaftMessageCodec {
                 snapshot,
                 reject,
                 rejectHint,
-                context,
-                List.of());
+                context, List.of());
+        return new Envelope(message, restricted, version, requestedVersion);
     }
 
     private static Entry readEntry(CodedInputStream in) throws IOException {

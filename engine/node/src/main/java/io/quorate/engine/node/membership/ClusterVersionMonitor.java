@@ -1,5 +1,7 @@
 package io.quorate.engine.node.membership;
 
+import java.util.OptionalInt;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
@@ -20,7 +22,7 @@ import java.util.function.Supplier;
 
 /**
  * Maintains the cluster version on the leader: sets it in a new cluster, raises it after an
- * upgrade, and lowers it for a downgrade.
+ * upgrade, and lowers it for a downgrade. The cluster protocol version is changed by the same entries.
  *
  * <p>In a cluster with etcd members, the initial version is that of the oldest member, and a
  * version of 3.5 or later is never raised. etcd does not join a cluster with a newer version than
@@ -37,12 +39,16 @@ public final class ClusterVersionMonitor {
     private final BooleanSupplier isStopping;
     private final Function<Command, CompletableFuture<Result>> proposer;
     private final Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion;
+    private final Supplier<OptionalInt> nextProtocolVersion;
     private final AtomicBoolean queryInFlight = new AtomicBoolean();
+    private final AtomicBoolean protocolChangeInFlight = new AtomicBoolean();
     private final TickRetry retry = new TickRetry(this::updateIfNeeded);
 
     /**
      * Creates a monitor.
      *
+     * @param isLeader whether this member is the leader and has applied all entries of earlier terms
+     * @param nextProtocolVersion supplies the protocol version to change to, if any
      * @param lowestPeerVersion queries {@link PeerVersionClient#fetchLowestVersion}; used only in a
      *     cluster with etcd members
      */
@@ -50,12 +56,12 @@ public final class ClusterVersionMonitor {
             StateMachine state,
             BooleanSupplier isLeader,
             BooleanSupplier isStopping,
-            Function<Command, CompletableFuture<Result>> proposer,
-            Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion) {
+            Function<Command, CompletableFuture<Result>> proposer, Supplier<OptionalInt> nextProtocolVersion, Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion) {
         this.state = state;
         this.isLeader = isLeader;
         this.isStopping = isStopping;
         this.proposer = proposer;
+        this.nextProtocolVersion = nextProtocolVersion;
         this.lowestPeerVersion = lowestPeerVersion;
     }
 
@@ -64,13 +70,41 @@ public final class ClusterVersionMonitor {
      * Thread-safe.
      */
     public void updateIfNeeded() {
+        if (changeProtocolIfNeeded()) return;
         DowngradeInfo downgrade = state.downgrade();
         if (downgrade.enabled()) proposeVersionIfNeeded(downgrade.targetVersion(), true);
-        else if (!state.compatibilityMode().isEtcdCompatible()) {
+        else if (!state.protocol().isEtcdCompatible()) {
             proposeVersionIfNeeded(ServerVersion.CLUSTER, false);
         } else if (state.etcdReleaseLine() == EtcdReleaseLine.EARLIER && isLeader.getAsBoolean()) {
             proposeLowestPeerVersion();
         }
+    }
+
+    /** Returns whether a change of the protocol version is in flight. */
+    private boolean changeProtocolIfNeeded() {
+        OptionalInt protocolVersion = isLeader.getAsBoolean() ? nextProtocolVersion.get() : OptionalInt.empty();
+        if (protocolVersion.isEmpty()) return false;
+        if (protocolChangeInFlight.compareAndSet(false, true)) {
+            String version = clusterVersionAt(protocolVersion.getAsInt());
+            String current = state.clusterVersion().orElse("");
+            boolean changesVersion = !version.equals(current);
+            if (changesVersion) logProposal(current, version);
+            var _ = proposer.apply(new Command.ClusterVersion(version, protocolVersion))
+                    .whenComplete((result, thrown) -> {
+                        protocolChangeInFlight.set(false);
+                        if (thrown == null && changesVersion) logUpdated(version);
+                        retry.schedule();
+                    });
+        }
+        return true;
+    }
+
+    /** Returns the cluster version to set together with a protocol version. */
+    private String clusterVersionAt(int protocolVersion) {
+        if (state.downgrade().enabled()) return state.downgrade().targetVersion();
+        return protocolVersion == ClusterProtocol.ETCD
+                ? state.protocol().etcdClusterVersion().orElse(ServerVersion.CLUSTER)
+                : ServerVersion.CLUSTER;
     }
 
     private void proposeLowestPeerVersion() {
@@ -92,33 +126,38 @@ public final class ClusterVersionMonitor {
         if (!isLeader.getAsBoolean() || !(isDowngrade || ServerVersion.isOlder(current, target))) {
             return;
         }
-        String to = ServerVersion.majorMinor(target);
-        if (current.isEmpty()) {
-            LOG.log(
-                    INFO,
-                    "setting up initial cluster version using v3 API",
-                    LogFields.of("cluster-version", to));
-        } else {
-            LOG.log(
-                    INFO,
-                    "updating cluster version using v3 API",
-                    LogFields.of("from", ServerVersion.majorMinor(current), "to", to));
-        }
-        proposer.apply(new Command.ClusterVersion(target))
+        logProposal(current, target);
+        // Repeat a negotiated protocol version, so that this cluster version cannot take effect at
+        // version 0 if a return to it is already in the log.
+        int protocolVersion = state.protocol().version();
+        proposer.apply(protocolVersion >= ClusterProtocol.NEGOTIATED
+                        ? new Command.ClusterVersion(target, OptionalInt.of(protocolVersion))
+                        : new Command.ClusterVersion(target))
                 .whenComplete((result, thrown) -> {
                     if (thrown == null) {
-                        LOG.log(
-                                INFO,
-                                "cluster version is updated",
-                                LogFields.of("cluster-version", to));
+                        logUpdated(target);
                     } else if (!isStopping.getAsBoolean()) {
                         retry.schedule();
                     }
                 });
     }
 
+    private static void logProposal(String current, String target) {
+        String to = ServerVersion.majorMinor(target);
+        if (current.isEmpty()) {
+            LOG.log(INFO, "setting up initial cluster version using v3 API", LogFields.of("cluster-version", to));
+        } else {
+            LOG.log(INFO, "updating cluster version using v3 API", LogFields.of("from", ServerVersion.majorMinor(current), "to", to));
+        }
+    }
+
+    private static void logUpdated(String version) {
+        LOG.log(INFO, "cluster version is updated", LogFields.of("cluster-version", ServerVersion.majorMinor(version)));
+    }
+
     /** Called at each Raft tick. */
     public void tick() {
+        changeProtocolIfNeeded();
         retry.tick();
     }
 }

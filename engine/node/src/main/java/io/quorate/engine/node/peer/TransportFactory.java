@@ -21,15 +21,20 @@ public interface TransportFactory {
     Transport open(long clusterId, Peer self, PeerHandler handler);
 
     /**
-     * Returns whether peers may be etcd members. If so, the member runs in etcd compatibility mode
-     * (ADR 24).
+     * Returns whether this member is configured to stay compatible with etcd members. If so, it
+     * requests cluster protocol version 0 (ADR 24).
      */
     default boolean supportsEtcdPeers() {
         return false;
     }
 
-    /** Returns the format in which peers exchange snapshots. */
-    default SnapshotFormat snapshotFormat() {
+    /** Returns whether a member is currently reached through etcd's peer protocol. Thread-safe. */
+    default boolean usesEtcdProtocol(long peerId) {
+        return supportsEtcdPeers();
+    }
+
+    /** Returns the snapshot format for cluster protocol version 0. */
+    default SnapshotFormat etcdSnapshotFormat() {
         return SnapshotFormat.NATIVE;
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.proposal;
 
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.apply.ApplyObserver;
@@ -179,9 +180,9 @@ public final class Proposer {
         if (!hasPriority(command) && applyBacklog.getAsLong() > MAX_APPLY_BACKLOG) {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
-        return state.compatibilityMode().isEtcdCompatible()
+        return state.protocol().isEtcdCompatible()
                 ? postInMixedCluster(command, caller, term, idempotent)
-                : encodeAndPost(command, caller, term, idempotent);
+                : encodeAndPost(command, caller, term, idempotent, EtcdCompatibility.needsNativeMode(command));
     }
 
     /** Returns false for the commands that make up the bulk of the write load. */
@@ -227,16 +228,15 @@ public final class Proposer {
         }
         try {
             return encodeAndPost(
-                    command, compatibility.checkBeforeProposal(command, caller), term, idempotent);
+                    command, compatibility.checkBeforeProposal(command, caller), term, idempotent, /* nativeOnly= */ false);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    private CompletableFuture<Result> encodeAndPost(
-            Command command, Caller caller, long term, boolean idempotent) {
+    private CompletableFuture<Result> encodeAndPost(Command command, Caller caller, long term, boolean idempotent, boolean nativeOnly) {
         long id = requestIds.next();
-        byte[] data = encode(id, command, caller);
+        byte[] data = encode(id, command, caller, nativeOnly);
         if (data.length > maxRequestBytes) {
             return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
         }
@@ -252,17 +252,18 @@ public final class Proposer {
                                     id,
                                     command,
                                     caller,
-                                    encode(id, command, caller),
-                                    term,
+                                    encode(id, command, caller, nativeOnly), term,
                                     idempotent));
         }
         return post(id, command, caller, data, term, idempotent);
     }
 
-    private static byte[] encode(long id, Command command, Caller caller) {
-        return MembershipChangeCodec.isMembershipChange(command)
-                ? ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command))
-                : CommandCodec.encode(id, command, caller);
+    private static byte[] encode(long id, Command command, Caller caller, boolean nativeOnly) {
+        if (MembershipChangeCodec.isMembershipChange(command)) {
+            return ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command));
+        }
+        byte[] data = CommandCodec.encode(id, command, caller);
+        return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.LEGACY) : data;
     }
 
     private ProposalThrottle throttleFor(Command command) {

@@ -700,7 +700,7 @@ public final class RaftLoop implements EventLoop {
             boolean tooLarge = diskFull || storage.sizeOnDisk() > maxLogBytes;
             long retainedEntries = tooLarge ? 0 : catchUpEntries;
             long index = durablePosition.index() - retainedEntries;
-            if (index >= storage.firstIndex()) {
+            if (storage.canCompact(index)) {
                 storage.saveCommit();
                 storage.compact(index);
             }

@@ -1,5 +1,9 @@
 package io.quorate.engine.node.snapshot;
 
+import io.quorate.spi.storage.StorageException;
+import io.quorate.engine.state.schema.MetaStore;
+import java.util.Arrays;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
@@ -37,6 +41,7 @@ public final class SnapshotStreamCodec {
     /** Upper bound for a key or value; a larger length indicates corruption. */
     private static final int MAX_FIELD_BYTES = 1 << 30;
 
+    private static final byte[] PROTOCOL_KEY = MetaStore.key(ClusterProtocol.META_KEY);
     private static final Map<Integer, Keyspace> KEYSPACES_BY_ID = indexKeyspacesById();
 
     private SnapshotStreamCodec() {}
@@ -90,7 +95,11 @@ public final class SnapshotStreamCodec {
                                 + "; upgrade this member first");
             }
             byte[] key = readField(in);
-            put(installer, keyspace, key, readField(in));
+            byte[] value = readField(in);
+            if (keyspace.equals(Keyspaces.META) && Arrays.equals(key, PROTOCOL_KEY)) {
+                checkProtocol(value);
+            }
+            put(installer, keyspace, key, value);
             recordCount++;
         }
         long expectedRecords = in.readLong();
@@ -100,6 +109,16 @@ public final class SnapshotStreamCodec {
                             + expectedRecords
                             + ", received "
                             + recordCount);
+        }
+    }
+
+    private static void checkProtocol(byte[] record) throws IOException {
+        try {
+            var _ = ClusterProtocol.decode(record);
+        } catch (StorageException.IncompatibleFormatException e) {
+            throw new NewerClusterException(String.valueOf(e.getMessage()));
+        } catch (StorageException.CorruptionException e) {
+            throw new IOException("snapshot has a malformed cluster protocol record", e);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.node.storage;
 
+import java.util.function.LongSupplier;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
@@ -44,11 +45,14 @@ public final class RaftLogStorage implements LogStorage {
     private final LongConsumer bytesWritten;
     private final ConfState conf;
     private final OutgoingSnapshots snapshots;
+    private final LongSupplier minBaseIndex;
     private final EntryCache cache;
     // The hard state last written, or null if it is unknown after a rollback.
     private io.quorate.spi.storage.@Nullable HardState writtenHardState;
     private HardState latestHardState;
     private long appliedIndex;
+    // Raft sees the entries up to this index as compacted.
+    private long hiddenIndex;
 
     /**
      * Creates the adapter.
@@ -59,6 +63,8 @@ public final class RaftLogStorage implements LogStorage {
      *     stored commit index is lower
      * @param conf the configuration at that index
      * @param snapshots creates the snapshots that Raft requests
+     * @param minBaseIndex supplies the index of the last entry that must not be sent to a peer. Once
+     *     applied, the entries up to it appear compacted, so that Raft sends a snapshot instead
      */
     public RaftLogStorage(
             RaftLog log,
@@ -66,13 +72,15 @@ public final class RaftLogStorage implements LogStorage {
             long cacheBytes,
             long appliedIndex,
             ConfState conf,
-            OutgoingSnapshots snapshots) {
+            OutgoingSnapshots snapshots, LongSupplier minBaseIndex) {
         this.log = log;
         this.cache = new EntryCache(cacheBytes);
         this.bytesWritten = bytesWritten;
         this.snapshots = snapshots;
         this.conf = conf;
         this.appliedIndex = appliedIndex;
+        this.minBaseIndex = minBaseIndex;
+        this.hiddenIndex = Math.min(appliedIndex, minBaseIndex.getAsLong());
         this.writtenHardState = log.hardState();
         long commit = inferCommit(log, Math.max(writtenHardState.commit(), appliedIndex));
         this.latestHardState =
@@ -195,6 +203,16 @@ public final class RaftLogStorage implements LogStorage {
     public void applied(long index) {
         appliedIndex = index;
         cache.evictThrough(index);
+        hiddenIndex = Math.max(hiddenIndex, Math.min(index, minBaseIndex.getAsLong()));
+    }
+
+    private long baseIndex() {
+        return Math.max(log.baseIndex(), hiddenIndex);
+    }
+
+    /** Returns whether {@link #compact} would discard entries. */
+    public boolean canCompact(long index) {
+        return index > log.baseIndex();
     }
 
     /** Compacts the log; see {@link RaftLog#compact}. */
@@ -214,7 +232,7 @@ public final class RaftLogStorage implements LogStorage {
     @Override
     public List<Entry> entries(long low, long high, long maxBytes)
             throws CompactedException, UnavailableException {
-        if (low <= log.baseIndex()) {
+        if (low <= baseIndex()) {
             throw new CompactedException();
         }
         if (high > log.lastIndex() + 1) {
@@ -235,7 +253,7 @@ public final class RaftLogStorage implements LogStorage {
         if (cache.contains(index)) {
             return cache.get(index).term();
         }
-        if (index < log.baseIndex()) {
+        if (index < baseIndex()) {
             throw new CompactedException();
         }
         if (index > log.lastIndex()) {
@@ -251,7 +269,7 @@ public final class RaftLogStorage implements LogStorage {
 
     @Override
     public long firstIndex() {
-        return log.baseIndex() + 1;
+        return baseIndex() + 1;
     }
 
     @Override

@@ -1,5 +1,11 @@
 package io.quorate.engine.server.bootstrap;
 
+import io.quorate.api.http.server.ConfigException;
+import java.util.Map;
+import io.quorate.api.common.JsonReader;
+import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.state.compat.EtcdReleaseLine;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -49,20 +55,21 @@ final class ClusterProbe {
     /**
      * Returns the cluster as reported by the first peer that responds, or empty if none does.
      *
-     * @param warnOnFailure whether to log an unreachable peer as a warning rather than at debug
-     *     level
+     * @param joining whether this member is about to join. If so, an unreachable peer is logged as a
+     *     warning, and the cluster's versions are checked
+     * @throws ConfigException if the cluster is too new for this build
      */
-    Optional<ExistingCluster> fetchCluster(List<MemberUrl> peers, boolean warnOnFailure) {
+    Optional<ExistingCluster> fetchCluster(List<MemberUrl> peers, boolean joining) {
         for (MemberUrl peer : peers) {
             String address = peer.text() + "/members";
             try {
-                ExistingCluster cluster = fetchFrom(peer);
+                ExistingCluster cluster = fetchFrom(peer, joining);
                 if (!cluster.members().isEmpty()) return Optional.of(cluster);
             } catch (IOException
                     | StorageException.CorruptionException
                     | IllegalArgumentException e) {
                 LOG.log(
-                        warnOnFailure ? WARNING : DEBUG,
+                        joining ? WARNING : DEBUG,
                         "failed to get cluster response",
                         LogFields.of("address", address, "error", e));
             }
@@ -70,17 +77,13 @@ final class ClusterProbe {
         return Optional.empty();
     }
 
-    private ExistingCluster fetchFrom(MemberUrl peer) throws IOException {
+    private ExistingCluster fetchFrom(MemberUrl peer, boolean joining) throws IOException {
         TlsLayer tlsLayer =
                 tls.map(TlsContexts::clientSocketFactory)
                         .map(TlsLayer::of)
                         .orElse(TlsLayer.DEFAULT);
         try (var client = new HttpClient(tlsLayer, timeout, 1)) {
-            Response response =
-                    client.send(
-                            peer,
-                            Request.of("GET", "/members", REQUEST_TIMEOUT)
-                                    .withReadTimeout(timeout));
+            Response response = get(client, peer, "/members");
             if (response.status() != 200) {
                 throw new IOException("the peer responded with status " + response.status());
             }
@@ -89,7 +92,37 @@ final class ClusterProbe {
                             .orElseThrow(() ->
                                     new IOException("response has no X-Etcd-Cluster-ID header"));
             List<Member> members = MemberJson.readList(response.body());
-            return new ExistingCluster(Long.parseUnsignedLong(clusterId, 16), members);
+            boolean legacyLog = joining && checkVersions(client, peer, response) == ClusterProtocol.LEGACY;
+            return new ExistingCluster(Long.parseUnsignedLong(clusterId, 16), members, legacyLog);
         }
+    }
+
+    /** Rejects a cluster that is too new, and returns its protocol version. */
+    private int checkVersions(HttpClient client, MemberUrl peer, Response members) throws IOException {
+        Response versions = get(client, peer, "/version");
+        if (versions.status() == 200
+                && JsonReader.parse(versions.text()) instanceof Map<?, ?> fields
+                && fields.get("etcdcluster") instanceof String version
+                && !version.equals("not_decided")
+                && EtcdReleaseLine.of(version) == EtcdReleaseLine.LATER) {
+            throw new ConfigException(
+                    "incompatible with current running cluster: it has version %s, but this build supports only versions up to %s; upgrade this member, or downgrade the cluster"
+                            .formatted(version, ServerVersion.CLUSTER));
+        }
+        Optional<String> header = members.header(ExistingCluster.PROTOCOL_HEADER);
+        if (header.isEmpty()) {
+            // The peer does not negotiate, so its transport determines its version.
+            boolean usesEtcdProtocol = get(client, peer, "/raft").status() != 404;
+            return usesEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LEGACY;
+        }
+        int protocolVersion = Integer.parseInt(header.get());
+        if (protocolVersion > ClusterProtocol.LATEST) {
+            throw new ConfigException("incompatible with current running cluster: " + ClusterProtocol.unsupportedMessage(protocolVersion));
+        }
+        return protocolVersion;
+    }
+
+    private Response get(HttpClient client, MemberUrl peer, String path) throws IOException {
+        return client.send(peer, Request.of("GET", path, REQUEST_TIMEOUT).withReadTimeout(timeout));
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.engine.server.compat;
 
+import io.quorate.engine.node.snapshot.NewerClusterException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.BoltWriter;
@@ -143,8 +144,8 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
     private static void validateSnapshot(
             Snapshot snapshot, long databaseIndex, EtcdMembership membership) throws IOException {
         if (membership.releaseLine() == EtcdReleaseLine.LATER) {
-            throw new IOException(
-                    "snapshot has cluster version %s, which release %s does not support; upgrade this member first"
+            throw new NewerClusterException(
+"snapshot has cluster version %s, which release %s does not support; upgrade this member first"
                             .formatted(membership.version(), ServerVersion.ETCD));
         }
         // If the database file were ahead of the snapshot index, the entries in between would be

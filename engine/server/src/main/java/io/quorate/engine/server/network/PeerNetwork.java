@@ -117,10 +117,8 @@ public final class PeerNetwork implements TransportFactory {
     }
 
     @Override
-    public SnapshotFormat snapshotFormat() {
-        return supportsEtcdPeers()
-                ? new EtcdSnapshotFormat(incomingSnapshotFile)
-                : SnapshotFormat.NATIVE;
+    public SnapshotFormat etcdSnapshotFormat() {
+        return new EtcdSnapshotFormat(incomingSnapshotFile);
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.compat;
 
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,10 +10,7 @@ import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.compat.CompatibilityMode;
-import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.Member;
-import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
@@ -57,7 +54,7 @@ final class EtcdSnapshotFormatTest {
         format = new EtcdSnapshotFormat(directory.resolve("incoming.db"));
         sender = newStateMachine();
         receiver = newStateMachine();
-        receiver.setCompatibilityMode(Optional.of(new EtcdApplySettings(2, 1)));
+        
         for (long id : new long[] {1, LEARNER_ID, 3}) addMember(id);
         apply(new Command.MemberRemove(3));
         apply(new Command.MemberAttributes(1, "one", List.of("http://c")));
@@ -90,10 +87,7 @@ final class EtcdSnapshotFormatTest {
         assertEquals(Optional.of(version), receiver.clusterVersion());
         assertTrue(receiver.isRemovedMember(3));
         try (ReadView view = receiver.view()) {
-            assertNotNull(
-                    view.get(
-                            Keyspaces.META,
-                            CompatibilityMode.META_KEY.getBytes(StandardCharsets.UTF_8)));
+            assertTrue(ClusterProtocol.load(view).isEtcdCompatible());
         }
         assertFalse(Files.exists(directory.resolve("incoming.db")));
     }

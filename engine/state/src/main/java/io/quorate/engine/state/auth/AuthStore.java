@@ -1,8 +1,8 @@
 package io.quorate.engine.state.auth;
 
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.compat.CompatibilityMode;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
@@ -92,15 +92,14 @@ public final class AuthStore {
      *
      * @param revision the store revision to put in the result
      * @param index the log index of the command
-     * @param etcdCompatible whether to reproduce etcd's behavior exactly; see {@link
-     *     CompatibilityMode}
+     * @param protocol selects the rules for grants
      * @throws EtcdException if the command is rejected, in which case nothing has changed
      */
     public Result apply(
             AuthCommand command,
             long revision,
             long index,
-            boolean etcdCompatible,
+            ClusterProtocol protocol,
             WriteBatch batch) {
         AuthState current = state;
         switch (command) {
@@ -110,13 +109,13 @@ public final class AuthStore {
             case AuthCommand.UserDelete(String name) -> deleteUser(name, batch);
             case AuthCommand.UserChangePassword change -> changePassword(change, batch);
             case AuthCommand.UserGrantRole(String user, String role) ->
-                    grantRole(user, role, etcdCompatible, batch);
+                    grantRole(user, role, protocol, batch);
             case AuthCommand.UserRevokeRole(String user, String role) ->
                     revokeRole(user, role, batch);
             case AuthCommand.RoleAdd(String name) -> addRole(name, batch);
             case AuthCommand.RoleDelete(String role) -> deleteRole(role, batch);
             case AuthCommand.RoleGrantPermission grant ->
-                    grantPermission(grant, etcdCompatible, batch);
+                    grantPermission(grant, protocol, batch);
             case AuthCommand.RoleRevokePermission revoke -> revokePermission(revoke, batch);
             case AuthCommand.Status status -> {
                 return new Result.AuthStatus(revision, current.enabled(), current.revision());
@@ -198,7 +197,7 @@ public final class AuthStore {
     }
 
     /** Grants a role to a user. The role root can be granted even if it does not exist. */
-    private void grantRole(String name, String role, boolean etcdCompatible, WriteBatch batch) {
+    private void grantRole(String name, String role, ClusterProtocol protocol, WriteBatch batch) {
         User user = requireExistingUser(name);
         if (!role.equals(User.ROOT)) requireExistingRole(role);
         if (user.roles().contains(role)) return;
@@ -206,7 +205,7 @@ public final class AuthStore {
         roles.add(role);
         roles.sort(AuthState.UTF8_ORDER);
         User updatedUser = user.withRoles(roles);
-        if (!etcdCompatible) checkRecordSize(AuthRecordCodec.encode(updatedUser));
+        checkRecordSize(AuthRecordCodec.encode(updatedUser), protocol);
         save(updatedUser, batch);
     }
 
@@ -254,7 +253,7 @@ public final class AuthStore {
 
     /** Grants a permission to a role, replacing any existing permission for the same range. */
     private void grantPermission(
-            AuthCommand.RoleGrantPermission grant, boolean etcdCompatible, WriteBatch batch) {
+            AuthCommand.RoleGrantPermission grant, ClusterProtocol protocol, WriteBatch batch) {
         Permission newPermission =
                 grant.permission().orElseThrow(EtcdError.PERMISSION_NOT_GIVEN::exception);
         if (!newPermission.hasValidRange()) throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
@@ -268,24 +267,26 @@ public final class AuthStore {
                 replaced = true;
             }
             // etcd compares only with the first permission that has this key.
-            if (etcdCompatible && Arrays.equals(existingPermission.key(), newPermission.key())) {
+            if (protocol.isEtcdCompatible() && Arrays.equals(existingPermission.key(), newPermission.key())) {
                 break;
             }
         }
         if (!replaced) permissions.add(newPermission);
         permissions.sort(Comparator.comparing(Permission::key, Arrays::compareUnsigned));
         Role updatedRole = new Role(role.name(), List.copyOf(permissions));
-        if (!etcdCompatible) checkRecordSize(AuthRecordCodec.encode(updatedRole));
+        checkRecordSize(AuthRecordCodec.encode(updatedRole), protocol);
         save(updatedRole, batch);
     }
 
     /**
      * Rejects a user or role record that a grant would make larger than the size that every storage
      * plugin must support. Concurrent grants add up, so this cannot be checked before the proposal.
-     * etcd has no such limit.
+     * Protocol versions 0 and 1 have no such limit.
      */
-    private static void checkRecordSize(byte[] record) {
-        if (record.length > MAX_RECORD_BYTES) throw EtcdError.TOO_MANY_GRANTS.exception();
+    private static void checkRecordSize(byte[] record, ClusterProtocol protocol) {
+        if (protocol.version() >= ClusterProtocol.NEGOTIATED && record.length > MAX_RECORD_BYTES) {
+            throw EtcdError.TOO_MANY_GRANTS.exception();
+        }
     }
 
     private void revokePermission(AuthCommand.RoleRevokePermission revoke, WriteBatch batch) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.command;
 
+import java.util.OptionalInt;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -92,8 +93,14 @@ public sealed interface Command
      * Sets the cluster version, which all members support.
      *
      * @param version such as {@code 3.7.0}
+     * @param protocolVersion the cluster protocol version to set as well, if any
      */
-    record ClusterVersion(String version) implements Command {}
+    record ClusterVersion(String version, OptionalInt protocolVersion) implements Command {
+        /** Creates a command that leaves the cluster protocol version unchanged. */
+        public ClusterVersion(String version) {
+            this(version, OptionalInt.empty());
+        }
+    }
 
     /** Activates an alarm. */
     record RaiseAlarm(Alarm alarm) implements Command {}

@@ -25,6 +25,16 @@ public enum EtcdReleaseLine {
         return version.matches("|2\\..*|3\\.[0-4]\\..*") ? EARLIER : LATER;
     }
 
+    /** Returns 5, 6 or 7 for the supported releases, and 0 for the others. */
+    int minorVersion() {
+        return switch (this) {
+            case V3_5 -> 5;
+            case V3_6 -> 6;
+            case V3_7 -> 7;
+            case EARLIER, LATER -> 0;
+        };
+    }
+
     /**
      * Returns whether the v2 store is part of the state, and is the source of truth for membership.
      */

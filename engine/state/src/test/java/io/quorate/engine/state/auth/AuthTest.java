@@ -1,5 +1,6 @@
 package io.quorate.engine.state.auth;
 
+import java.util.OptionalInt;
 import static io.quorate.engine.state.Requests.bytes;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -108,6 +109,7 @@ class AuthTest {
 
     @Test
     void rejectsGrantThatMakesRoleRecordTooLarge() {
+        applyAsRoot(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
         String largeKey = "k".repeat(1 << 20);
         applyAsRoot(new AuthCommand.RoleAdd("r"));
         for (int i = 0; i < 7; i++) {
@@ -121,13 +123,17 @@ class AuthTest {
     }
 
     @Test
-    void rejectsGrantThatMakesUserRecordTooLarge() {
+    void rejectsGrantThatMakesUserRecordTooLargeFromProtocolVersion2() {
         String firstRole = "a".repeat(4 << 20);
         String secondRole = "b".repeat(4 << 20);
         applyAsRoot(userAdd("u"));
         applyAsRoot(new AuthCommand.RoleAdd(firstRole));
         applyAsRoot(new AuthCommand.RoleAdd(secondRole));
         applyAsRoot(new AuthCommand.UserGrantRole("u", firstRole));
+        applyAsRoot(new AuthCommand.UserGrantRole("u", secondRole));
+        applyAsRoot(new AuthCommand.UserRevokeRole("u", secondRole));
+
+        applyAsRoot(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
         assertRejected(EtcdError.TOO_MANY_GRANTS, new AuthCommand.UserGrantRole("u", secondRole));
     }
 

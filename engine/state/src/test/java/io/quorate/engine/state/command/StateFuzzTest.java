@@ -1,12 +1,12 @@
 package io.quorate.engine.state.command;
 
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.engine.state.FakeStateStore;
 import io.quorate.engine.state.StateMachine;
-import io.quorate.engine.state.compat.CompatibilityMode;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -46,7 +46,7 @@ class StateFuzzTest {
      * the value.
      */
     @FuzzTarget(
-            allowedExceptions = StorageException.CorruptionException.class,
+            allowedExceptions = {StorageException.CorruptionException.class, StorageException.IncompatibleFormatException.class},
             saveGeneratedInputs = false)
     void records(byte[] input) {
         var batch = new WriteBatch();
@@ -103,7 +103,7 @@ class StateFuzzTest {
     @Test
     void fixedSizeRecordsWithTrailingByteAreCorruption() {
         Map<String, Keyspace> keyspacesByKey =
-                Map.of(CompatibilityMode.META_KEY, Keyspaces.META, "authRevision", Keyspaces.AUTH);
+                Map.of(ClusterProtocol.META_KEY, Keyspaces.META, "authRevision", Keyspaces.AUTH);
         keyspacesByKey.forEach((key, keyspace) -> {
             var batch = new WriteBatch();
             batch.put(keyspace, MetaStore.key(key), new byte[Long.BYTES + 1]);
@@ -119,7 +119,7 @@ class StateFuzzTest {
             for (int i = 0; i < commands.length; i++) {
                 state.apply(commands[i], new LogPosition(i + 1, 1));
             }
-            state.setCompatibilityMode(Optional.empty());
+            state.putMeta(ClusterProtocol.META_KEY, state.protocol().encode());
             state.commit(StateStore.Durability.SYNC).join();
             List<byte[]> parts = new ArrayList<>();
             try (ReadView view = state.view()) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.membership.ExistingCluster;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -47,6 +48,7 @@ final class MembersEndpoints implements HttpService {
 
     private void listMembers(ServerRequest request, ServerResponse response) {
         response.header(ClusterIdHeader.of(node));
+        response.header(ExistingCluster.PROTOCOL_HEADER, Integer.toString(node.state().protocol().version()));
         sendMembers(request, response);
     }
 

@@ -29,6 +29,8 @@ final class InvariantChecker {
     private long[] entryTerms = new long[1024];
     private long[] commitTerms = new long[1024];
     private long committedIndex;
+    private int returnsToEtcdProtocol;
+    private long lastProtocolSinceIndex;
 
     private record VoterTerm(long member, long term) {}
 
@@ -41,6 +43,11 @@ final class InvariantChecker {
     /** Returns the highest index that any member has committed. */
     long committedIndex() {
         return committedIndex;
+    }
+
+    /** Returns how often the cluster was seen to return to protocol version 0, approximately. */
+    int returnsToEtcdProtocol() {
+        return returnsToEtcdProtocol;
     }
 
     /**
@@ -276,9 +283,13 @@ final class InvariantChecker {
                                     applied,
                                     incarnation.machine().disk().durableLog().lastIndex()));
         }
+        var stateMachine = incarnation.node().state();
+        if (stateMachine.protocol().sinceIndex() > lastProtocolSinceIndex) {
+            lastProtocolSinceIndex = stateMachine.protocol().sinceIndex();
+            returnsToEtcdProtocol++;
+        }
         // Members compact incrementally and at different times, and the last step may wait for disk
         // space, so states are comparable only when nothing is pending.
-        var stateMachine = incarnation.node().state();
         if (stateMachine.isCompactionPending() || stateMachine.uncommittedBytes() > 0) {
             return;
         }

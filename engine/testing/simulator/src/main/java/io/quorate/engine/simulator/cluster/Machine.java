@@ -1,5 +1,9 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.spi.transport.Transport;
+import io.quorate.spi.transport.Peer;
+import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.TransportFactory;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.metrics.MetricRegistry;
@@ -33,6 +37,9 @@ final class Machine {
 
     /** The last revision that the machine's watch has delivered. Revision 1 has no events. */
     long lastWatchedRevision = 1;
+
+    /** Whether the member is configured for etcd's transport, and so requests protocol version 0. */
+    boolean requestsEtcdProtocol;
 
     Machine(
             SimulatedCluster cluster,
@@ -127,13 +134,25 @@ final class Machine {
                         false);
         var clusterSettings =
                 new ClusterSettings(
-                        Optional.of(cluster.network()::open),
+                        Optional.of(new SimulatedTransportFactory()),
                         settings.strictReconfigCheck(),
                         2,
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         false,
                         true);
         return Node.start(config, clusterSettings, log, store, metrics, listener, runtime);
+    }
+
+    private final class SimulatedTransportFactory implements TransportFactory {
+        @Override
+        public Transport open(long clusterId, Peer self, PeerHandler handler) {
+            return cluster.network().open(clusterId, self, handler);
+        }
+
+        @Override
+        public boolean supportsEtcdPeers() {
+            return requestsEtcdProtocol;
+        }
     }
 
     private Optional<ExistingCluster> checkFirstStart(RaftLog log, List<String> urls) {

@@ -52,7 +52,8 @@ public final class Nemesis {
         PROMOTE(6),
         REMOVE_MEMBER(4),
         CHANGE_MANY(4),
-        COMPACT(4);
+        COMPACT(4),
+        CHANGE_PROTOCOL(0);
 
         private final int weight;
 
@@ -175,6 +176,7 @@ public final class Nemesis {
                 }
             }
             case COMPACT -> compact(victim);
+            case CHANGE_PROTOCOL -> changeRequestedProtocol(victim, leader);
         }
     }
 
@@ -354,6 +356,15 @@ public final class Nemesis {
             long memberId = members.get(random.nextInt(members.size())).id();
             node.reconfigure(new Command.MemberRemove(memberId));
         }
+    }
+
+    /** Restarts a member with another transport, so that the cluster enters or leaves version 0. */
+    private void changeRequestedProtocol(Machine victim, Machine leader) {
+        // At version 0, the first cluster version is negotiated over HTTP, which is not simulated.
+        if (leader.incarnation().node().state().clusterVersion().isEmpty()) return;
+        Machine machine = cluster.machines().stream().filter(other -> other.isUp() && other.requestsEtcdProtocol).findFirst().orElse(victim);
+        machine.requestsEtcdProtocol = !machine.requestsEtcdProtocol;
+        crash(machine);
     }
 
     private void compact(Machine machine) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.Node;
@@ -372,6 +373,8 @@ public final class SimulatedCluster {
             return false;
         }
         Node node = leader.incarnation().node();
+        boolean requestsEtcdProtocol = node.state().members().stream().map(member -> findMachine(member.id())).anyMatch(machine -> machine != null && machine.requestsEtcdProtocol);
+        int protocolVersion = requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST;
         KvHash hash = null;
         for (Member member : node.state().members()) {
             Machine machine = findMachine(member.id());
@@ -380,7 +383,8 @@ public final class SimulatedCluster {
             }
             Node other = machine.incarnation().node();
             if (other.appliedIndex() < node.committedIndex()
-                    || other.state().isCompactionPending()
+                    || other.state().protocol().version() != protocolVersion
+|| other.state().isCompactionPending()
                     || !other.state().leases().isEmpty()
                     || other.state().revision() != node.state().revision()
                     || machine.lastWatchedRevision != node.state().revision()) {

@@ -66,6 +66,10 @@ public record SimulationSettings(
         return switch (scenario) {
             case GENERAL -> generalSettings;
             case MEMBERSHIP -> generalSettings.withMembershipCrashes(random);
+            case PROTOCOL -> {
+                generalSettings.faultWeights.put(Nemesis.Fault.CHANGE_PROTOCOL, 200);
+                yield generalSettings;
+            }
             case RELIABLE -> generalSettings.withReliableNetwork();
         };
     }

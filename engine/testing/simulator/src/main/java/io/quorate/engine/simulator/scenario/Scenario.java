@@ -6,6 +6,8 @@ public enum Scenario {
     GENERAL,
     /** Frequent membership changes, small log reads, and crashes at each {@link CrashPoint}. */
     MEMBERSHIP,
+    /** Frequent restarts that change the cluster protocol version that a member requests. */
+    PROTOCOL,
     /** Three members on a network that loses nothing, for tests that inject their own faults. */
     RELIABLE
 }

@@ -1,0 +1,21 @@
+package io.quorate.engine.node.codec;
+
+import io.quorate.engine.raft.protocol.Message;
+
+/**
+ * A Raft message with Quorate's extensions to etcd's wire format (ADR 24).
+ *
+ * @param restricted whether the message is encoded with a type that etcd and builds without version
+ *     negotiation discard
+ * @param version the cluster protocol version that the sender has applied, or {@link #NO_VERSION}
+ * @param requestedVersion the version that the sender requests, or {@link #NO_VERSION}
+ */
+public record Envelope(Message message, boolean restricted, int version, int requestedVersion) {
+    /** Denotes an absent version field. */
+    public static final int NO_VERSION = -1;
+
+    /** Returns an envelope without version fields. */
+    public static Envelope of(Message message, boolean restricted) {
+        return new Envelope(message, restricted, NO_VERSION, NO_VERSION);
+    }
+}

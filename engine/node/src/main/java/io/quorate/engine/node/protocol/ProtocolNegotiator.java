@@ -1,0 +1,149 @@
+package io.quorate.engine.node.protocol;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.Member;
+
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Tracks the protocol versions that the members request, and derives the version that the leader
+ * should set. Thread-safe.
+ *
+ * <p>A request may be stale by the time the leader acts on it. That cannot make members diverge,
+ * because {@link ProtocolGate} does not rely on it.
+ */
+public final class ProtocolNegotiator {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** The version in a peer's latest message, or {@link Envelope#NO_VERSION}. */
+    private record PeerRequest(int version, long tick) {}
+
+    private final long memberId;
+    private final int requestedVersion;
+    private final int electionTicks;
+    private final StateMachine state;
+    private final Map<Long, PeerRequest> peerRequests = new ConcurrentHashMap<>();
+    private final CompletableFuture<Void> settled = new CompletableFuture<>();
+    private volatile long settleDeadlineTick = Long.MAX_VALUE;
+
+    // Written only by the ticker.
+    private volatile long ticks;
+    private int loggedVersion;
+
+    /**
+     * Creates a negotiator.
+     *
+     * @param requestedVersion the version that this member requests
+     * @param electionTicks the number of ticks after which the request of a silent peer expires
+     */
+    public ProtocolNegotiator(
+            long memberId, int requestedVersion, int electionTicks, StateMachine state) {
+        this.memberId = memberId;
+        this.requestedVersion = requestedVersion;
+        this.electionTicks = electionTicks;
+        this.state = state;
+        this.loggedVersion = state.protocol().version();
+    }
+
+    int requestedVersion() {
+        return requestedVersion;
+    }
+
+    void onPeerRequest(long peerId, int version) {
+        var request = new PeerRequest(version, ticks);
+        if (!request.equals(peerRequests.get(peerId))) peerRequests.put(peerId, request);
+    }
+
+    /** Returns whether a peer is known to run etcd or a build without version negotiation. */
+    boolean isLegacyPeer(long peerId) {
+        PeerRequest request = peerRequests.get(peerId);
+        return request != null && request.version == Envelope.NO_VERSION;
+    }
+
+    boolean hasLegacyPeer() {
+        return peerRequests.keySet().stream().anyMatch(this::isLegacyPeer);
+    }
+
+    /**
+     * Returns the version that the leader should set, or empty to keep the current one.
+     *
+     * <p>A change needs a request from every member that has ever started, with two exceptions. A
+     * new cluster does not wait for silent members. From version 2 on, all members support version
+     * 0, so one request suffices to return to it.
+     */
+    public OptionalInt nextVersion() {
+        int currentVersion = state.protocol().version();
+        int lowestVersion = requestedVersion;
+        boolean unanimous = true;
+        for (Member member : state.members()) {
+            if (member.id() == memberId) continue;
+            PeerRequest request = peerRequests.get(member.id());
+            if (request == null) {
+                unanimous &= member.clientUrls().isEmpty() || state.clusterVersion().isEmpty();
+            } else if (request.version == Envelope.NO_VERSION) {
+                unanimous = false;
+            } else {
+                lowestVersion = Math.min(lowestVersion, request.version);
+            }
+        }
+        boolean change =
+                lowestVersion == ClusterProtocol.ETCD
+                        ? currentVersion >= ClusterProtocol.NEGOTIATED
+                                || (currentVersion == ClusterProtocol.LEGACY && unanimous)
+                        : lowestVersion > Math.max(currentVersion, ClusterProtocol.LEGACY)
+                                && unanimous;
+        return change ? OptionalInt.of(lowestVersion) : OptionalInt.empty();
+    }
+
+    /**
+     * Returns a future that completes when the cluster is not about to leave version 0, and at the
+     * latest after an election timeout. A restored cluster would otherwise reject its first
+     * requests if etcd does not support them. Fails with STOPPED if the member stops first.
+     */
+    public CompletableFuture<Void> whenSettled() {
+        settleDeadlineTick = Math.min(settleDeadlineTick, ticks + electionTicks);
+        completeIfSettled();
+        return settled;
+    }
+
+    private void completeIfSettled() {
+        if (settled.isDone() || settleDeadlineTick == Long.MAX_VALUE) return;
+        if (!state.protocol().isEtcdCompatible()
+                || requestedVersion == ClusterProtocol.ETCD
+                || ticks >= settleDeadlineTick
+                || peerRequests.values().stream()
+                        .anyMatch(request -> request.version <= ClusterProtocol.ETCD)) {
+            settled.complete(null);
+        }
+    }
+
+    /** Expires requests and logs a change of the version. Called at each Raft tick. */
+    public void tick() {
+        long now = ticks + 1;
+        ticks = now;
+        peerRequests.values().removeIf(request -> now - request.tick > electionTicks);
+        int version = state.protocol().version();
+        if (version != loggedVersion) {
+            LOG.log(
+                    INFO,
+                    "updated cluster protocol version",
+                    LogFields.of("from", loggedVersion, "to", version));
+            loggedVersion = version;
+        }
+        completeIfSettled();
+    }
+
+    /** Fails the future of {@link #whenSettled} with STOPPED. */
+    public void stop() {
+        settled.completeExceptionally(EtcdError.STOPPED.exception());
+    }
+}

@@ -1,0 +1,194 @@
+package io.quorate.engine.node.protocol;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.TestStorage;
+import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.snapshot.NewerClusterException;
+import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.compat.EtcdApplySettings;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Member 1 is the local member. Member 2 uses etcd's peer protocol, and member 3 does not. */
+final class ProtocolGateTest {
+    private static final int ELECTION_TICKS = 10;
+    private static final Command COMPACT = new Command.Compact(1, false);
+
+    private final StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
+    private final StateMachine state = StateMachine.open(store);
+    private final ProtocolNegotiator negotiator = new ProtocolNegotiator(1, 2, ELECTION_TICKS, state);
+    private final ProtocolGate gate = new ProtocolGate(state, negotiator, id -> id == 2);
+
+    /** A request is a version, -1 for a legacy peer, or empty for a silent one. */
+    @ParameterizedTest
+    @CsvSource({
+        "0,2,2,2", "0,2,3,2", "0,2,,", "0,2,-1,", "0,2,0,",
+        "1,2,2,2", "1,2,0,0", "1,2,-1,", "1,0,-1,", "1,0,,",
+        "2,2,2,", "2,3,3,", "2,2,-1,", "2,0,,0", "2,0,-1,0"
+    })
+    void nextVersionFollowsTheRequests(int version, Integer second, Integer third, Integer next) {
+        startCluster(version);
+        if (second != null) receiveRequest(2, second);
+        if (third != null) receiveRequest(3, third);
+
+        assertEquals(next == null ? OptionalInt.empty() : OptionalInt.of(next), negotiator.nextVersion());
+    }
+
+    @Test
+    void requestOfASilentMemberExpires() {
+        startCluster(0);
+        receiveRequest(3, 2);
+        for (int i = 0; i <= ELECTION_TICKS; i++) negotiator.tick();
+        receiveRequest(2, 2);
+
+        assertEquals(OptionalInt.empty(), negotiator.nextVersion());
+    }
+
+    @Test
+    void memberThatNeverStartedDoesNotPreventARaise() {
+        startCluster(0);
+        addMember(4);
+        receiveRequest(2, 2);
+        receiveRequest(3, 2);
+
+        assertEquals(OptionalInt.of(2), negotiator.nextVersion());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0,2,0,false", "0,2,1,true", "0,2,2,true", "0,3,0,true",
+        "1,2,0,true", "1,3,0,false", "1,3,1,false", "1,3,2,true",
+        "2,2,0,false", "2,2,1,true", "2,2,2,true", "2,3,0,true"
+    })
+    void entriesAreRestrictedIfALegacyPeerMustNotApplyThem(int version, long to, int requiredProtocol, boolean restricted) {
+        startCluster(version);
+        byte[] data = CommandCodec.encode(1, COMPACT, Caller.ANONYMOUS);
+        if (requiredProtocol > 0) data = CommandCodec.withRequiredProtocol(data, requiredProtocol);
+        for (MessageType type : List.of(MessageType.APP, MessageType.PROP)) {
+            byte[] bytes = RaftMessageCodec.encode(gate.wrap(message(type, to, 100, data)).orElseThrow());
+
+            assertEquals(type.ordinal() + (restricted ? 64 : 0), bytes[1]);
+            assertEquals(type, RaftMessageCodec.decode(bytes).type());
+        }
+    }
+
+    @Test
+    void entryThatChangesTheVersionRequiresVersion2() {
+        for (int version : new int[] {0, 2}) {
+            byte[] data = CommandCodec.encode(1, setVersion(version), Caller.ANONYMOUS);
+            assertEquals(2, CommandCodec.requiredProtocol(data));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,2,false", "1,2,true", "2,2,true", "0,3,true", "1,3,false", "2,3,true"})
+    void snapshotIsRestrictedUnlessALegacyPeerHasItsVersion(int version, long to, boolean restricted) {
+        Message snapshot = message(MessageType.SNAP, to, 0, new byte[0]);
+        assertEquals(restricted, gate.wrapSnapshot(snapshot, version).restricted());
+    }
+
+    @Test
+    void entriesBeforeAReturnToVersion0AreNotSent() {
+        startCluster(2);
+        apply(setVersion(0));
+        long index = state.applied().index();
+
+        assertEquals(Optional.empty(), gate.wrap(message(MessageType.APP, 2, index - 1, new byte[0])));
+        assertTrue(gate.wrap(message(MessageType.APP, 2, index, new byte[0])).isPresent());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,2,true", "0,3,false", "1,2,false", "1,3,true"})
+    void entriesOfALegacyLeaderAreAcceptedOnlyAtItsVersion(int version, long from, boolean accepted) {
+        startCluster(version);
+        Message append = message(MessageType.APP, 1, 0, new byte[0]);
+
+        assertEquals(accepted, gate.accept(from, Envelope.of(append, false)));
+    }
+
+    @Test
+    void newMemberAtVersion0RejectsALogThatStartsAtVersion1() {
+        state.initializeProtocol(EtcdApplySettings.DEFAULT);
+        Message append = message(MessageType.APP, 1, 0, new byte[0]);
+
+        assertFalse(gate.accept(3, new Envelope(append, false, 1, 2)));
+        assertTrue(gate.accept(3, new Envelope(append, true, 2, 2)));
+    }
+
+    @Test
+    void storeAndSnapshotOfALaterVersionAreRejected() throws IOException {
+        var later = new ClusterProtocol(ClusterProtocol.LATEST + 1, 0, 0, EtcdApplySettings.DEFAULT);
+        state.putMeta(ClusterProtocol.META_KEY, later.encode());
+        state.commit(StateStore.Durability.SYNC).join();
+        var snapshot = new ByteArrayOutputStream();
+        try (var view = state.view()) {
+            SnapshotStreamCodec.write(view, snapshot);
+        }
+
+        assertThrows(StorageException.IncompatibleFormatException.class, () -> StateMachine.open(store));
+        try (var installer = state.beginInstall(new LogPosition(9, 1))) {
+            var in = new ByteArrayInputStream(snapshot.toByteArray());
+            assertThrows(NewerClusterException.class, () -> SnapshotStreamCodec.read(in, installer));
+        }
+    }
+
+    private void startCluster(int version) {
+        if (version != ClusterProtocol.LEGACY) state.initializeProtocol(EtcdApplySettings.DEFAULT);
+        for (long id = 1; id <= 3; id++) {
+            addMember(id);
+            apply(new Command.MemberAttributes(id, "m" + id, List.of("http://c" + id)));
+        }
+        apply(setVersion(version));
+    }
+
+    private void addMember(long id) {
+        apply(new Command.MemberAdd(new Member(id, "", List.of("http://p" + id), List.of(), false)));
+    }
+
+    private static Command setVersion(int version) {
+        return new Command.ClusterVersion("3.7.0", OptionalInt.of(version));
+    }
+
+    private void apply(Command command) {
+        state.apply(command, new LogPosition(state.applied().index() + 1, 1));
+    }
+
+    private void receiveRequest(long from, int version) {
+        Message response = message(MessageType.HEARTBEAT_RESP, 1, 0, new byte[0]);
+        byte[] bytes = RaftMessageCodec.encode(new Envelope(response, false, Envelope.NO_VERSION, version));
+        assertTrue(gate.accept(from, RaftMessageCodec.decodeEnvelope(bytes)));
+    }
+
+    private static Message message(MessageType type, long to, long index, byte[] data) {
+        List<Entry> entries = List.of(new Entry(1, index + 1, EntryType.NORMAL, data));
+        return new Message(type, to, 1, 1, 1, index, entries, 0, 0, null, false, 0, new byte[0], List.of());
+    }
+}
