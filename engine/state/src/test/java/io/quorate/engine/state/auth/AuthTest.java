@@ -109,7 +109,7 @@ class AuthTest {
 
     @Test
     void rejectsGrantThatMakesRoleRecordTooLarge() {
-        applyAsRoot(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
+        fixture.apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
         String largeKey = "k".repeat(1 << 20);
         applyAsRoot(new AuthCommand.RoleAdd("r"));
         for (int i = 0; i < 7; i++) {
@@ -133,7 +133,7 @@ class AuthTest {
         applyAsRoot(new AuthCommand.UserGrantRole("u", secondRole));
         applyAsRoot(new AuthCommand.UserRevokeRole("u", secondRole));
 
-        applyAsRoot(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
+        fixture.apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
         assertRejected(EtcdError.TOO_MANY_GRANTS, new AuthCommand.UserGrantRole("u", secondRole));
     }
 
