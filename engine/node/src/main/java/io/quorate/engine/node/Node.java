@@ -182,7 +182,9 @@ public final class Node implements AutoCloseable {
                         "cluster-version",
                         clusterVersion.isEmpty()
                                 ? "to_be_decided"
-                                : ServerVersion.majorMinor(clusterVersion), "cluster-protocol-version", components.state.protocol().version()));
+                                : ServerVersion.majorMinor(clusterVersion),
+                        "cluster-protocol-version",
+                        components.state.protocol().version()));
         List<Member> members = components.initialPeers;
         // Set the peers before the loops start, or this would overwrite membership changes that the
         // loops apply.

@@ -1,10 +1,5 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
-import io.quorate.engine.node.protocol.ProtocolNegotiator;
-import io.quorate.engine.node.membership.ExistingCluster;
-import io.quorate.engine.node.membership.FirstStartValidator;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
@@ -29,6 +24,8 @@ import io.quorate.engine.node.maintenance.V2StoreChecker;
 import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.membership.MemberPublisher;
 import io.quorate.engine.node.membership.PeerVersionClient;
@@ -41,6 +38,7 @@ import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.proposal.Proposer;
 import io.quorate.engine.node.proposal.RequestIdGenerator;
 import io.quorate.engine.node.proposal.TimeoutClassifier;
+import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.ForwardedProposalBuffer;
 import io.quorate.engine.node.raft.HeartbeatDelayDetector;
 import io.quorate.engine.node.raft.InboundThrottle;
@@ -59,6 +57,7 @@ import io.quorate.engine.node.runtime.PendingRequestLimit;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
+import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.InstrumentedStateStore;
 import io.quorate.engine.node.storage.RaftLogStorage;
@@ -72,6 +71,7 @@ import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
@@ -193,7 +193,9 @@ final class NodeComponents {
                 new EtcdApplySettings(config.minLeaseTtl(), clusterSettings.maxLearners());
         boolean isFirstStart = FirstStartValidator.isFirstStart(log, state.applied());
         var bootstrap = Bootstrap.of(config, clusterSettings, log, state);
-        if (isFirstStart && mayHaveEtcdPeers(clusterSettings)) {
+        if (isFirstStart
+                && mayHaveEtcdPeers(clusterSettings)
+                && !state.protocol().isEtcdCompatible()) {
             state.initializeProtocol(etcdApplySettings);
         } else {
             state.setEtcdSettings(etcdApplySettings);
@@ -268,9 +270,24 @@ final class NodeComponents {
                 new MemberPublisher(
                         identity, config, timeout, this::publishAttributes, shutdown::isStopping);
         var versionClient = new PeerVersionClient(memberId, state::members, peerClient);
-        boolean requestsEtcdProtocol = clusterSettings.transportFactory().filter(TransportFactory::supportsEtcdPeers).isPresent();
-        this.negotiator = new ProtocolNegotiator(memberId, requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST, config.electionTicks(), state);
-        this.versionMonitor = new ClusterVersionMonitor(state, () -> isLeader() && state.applied().term() == term(), shutdown::isStopping, command -> proposer.propose(command, term()), negotiator::nextVersion,
+        boolean requestsEtcdProtocol =
+                clusterSettings
+                        .transportFactory()
+                        .filter(TransportFactory::supportsEtcdPeers)
+                        .isPresent();
+        this.negotiator =
+                new ProtocolNegotiator(
+                        memberId,
+                        requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST,
+                        config.electionTicks(),
+                        state);
+        this.versionMonitor =
+                new ClusterVersionMonitor(
+                        state,
+                        () -> isLeader() && state.applied().term() == term(),
+                        shutdown::isStopping,
+                        command -> proposer.propose(command, term()),
+                        negotiator::nextVersion,
                         () ->
                                 CompletableFuture.supplyAsync(
                                         versionClient::fetchLowestVersion,
@@ -297,14 +314,21 @@ final class NodeComponents {
         // Raft, the peers, and the Raft and apply loops.
         var snapshots =
                 new OutgoingSnapshots(
-                        state::view, new VersionedSnapshotFormat(clusterSettings.transportFactory().map(TransportFactory::etcdSnapshotFormat).orElse(SnapshotFormat.NATIVE)));
+                        state::view,
+                        new VersionedSnapshotFormat(
+                                clusterSettings
+                                        .transportFactory()
+                                        .map(TransportFactory::etcdSnapshotFormat)
+                                        .orElse(SnapshotFormat.NATIVE)));
         var storage =
                 new RaftLogStorage(
                         log,
                         metrics.logBytesWritten::add,
                         memory.logBuffer().capacityBytes(),
                         state.applied().index(),
-                        bootstrap.conf(), snapshots, () -> state.protocol().sinceIndex());
+                        bootstrap.conf(),
+                        snapshots,
+                        () -> state.protocol().sinceIndex());
         RawNode rawNode = createRawNode(bootstrap, storage);
         this.peers = clusterSettings.transportFactory().map(this::createPeerManager);
         this.appendStatistics =
@@ -467,7 +491,9 @@ final class NodeComponents {
                 config.peerUrls(),
                 state,
                 inbox::postFromPeer,
-                shutdown::onRemoved, shutdown::fail, negotiator,
+                shutdown::onRemoved,
+                shutdown::fail,
+                negotiator,
                 diskMonitor,
                 metrics.snapshots,
                 nanoTime,

@@ -57,7 +57,8 @@ final class NodeGauges {
                 () -> node.state().compactRevision());
         registry.gauge(
                 "quorate_cluster_protocol_version",
-                "The cluster protocol version that this member has applied. 0 is compatible with etcd.",
+                "The cluster protocol version that this member has applied. 0 is compatible with"
+                        + " etcd.",
                 () -> node.state().protocol().version());
         registerWatchGauges(registry, node.state().watches());
     }

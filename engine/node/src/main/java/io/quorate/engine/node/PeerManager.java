@@ -1,27 +1,26 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
-import io.quorate.engine.node.snapshot.NewerClusterException;
-import io.quorate.engine.node.protocol.ProtocolNegotiator;
-import io.quorate.engine.node.protocol.ProtocolGate;
-import io.quorate.engine.node.codec.Envelope;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.SnapshotMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.protocol.ProtocolGate;
+import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.PeerSender;
 import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.snapshot.NewerClusterException;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
+import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.PeerMessageValidator;
 import io.quorate.engine.raft.protocol.Entry;
@@ -29,6 +28,7 @@ import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
@@ -126,7 +126,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
             List<String> peerUrls,
             StateMachine state,
             Consumer<RaftEvent> raftEventSink,
-            Runnable onRemoved, Consumer<Throwable> onFailure, ProtocolNegotiator negotiator, DiskSpaceMonitor diskMonitor,
+            Runnable onRemoved,
+            Consumer<Throwable> onFailure,
+            ProtocolNegotiator negotiator,
+            DiskSpaceMonitor diskMonitor,
             SnapshotMetrics metrics,
             LongSupplier nanoTime,
             TransportFactory transportFactory) {
@@ -402,7 +405,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 PeerMessageValidator.validate(message, false);
                 if (message.to() != identity.memberId()) return;
                 if (!gate.accept(from, envelope)) {
-                    warnOnce(from, "dropped entries of another cluster protocol version; if this persists, upgrade all members to the same build");
+                    warnOnce(
+                            from,
+                            "dropped entries of another cluster protocol version; if this persists,"
+                                    + " upgrade all members to the same build");
                     return;
                 }
                 appendStatistics.received(message, bytes.length);
@@ -503,7 +509,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
                 staged = true;
             } catch (NewerClusterException e) {
-                onFailure.accept(new StorageException.IncompatibleFormatException(String.valueOf(e.getMessage())));
+                onFailure.accept(
+                        new StorageException.IncompatibleFormatException(
+                                String.valueOf(e.getMessage())));
                 throw e;
             } catch (IOException
                     | StorageException.IncompatibleFormatException

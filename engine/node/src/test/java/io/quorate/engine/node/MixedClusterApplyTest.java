@@ -1,7 +1,5 @@
 package io.quorate.engine.node;
 
-import java.util.OptionalInt;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.putCommand;
 
@@ -34,6 +32,7 @@ import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Alarm;
@@ -60,6 +59,7 @@ import org.junit.jupiter.api.Test;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -69,7 +69,7 @@ import java.util.function.Supplier;
  * docs/reference/mixed-clusters.md.
  */
 final class MixedClusterApplyTest {
-    
+
     private static final Command V2_WRITE =
             new Command.V2Write(new V2Command.Create("/1/a", "b", false, false, 0, 0));
 
@@ -292,8 +292,7 @@ final class MixedClusterApplyTest {
         lowestVersion.set(Optional.of("3.7.0"));
         monitor.updateIfNeeded();
         assertEquals(Optional.of("3.5.0"), state.clusterVersion());
-
-        }
+    }
 
     @Test
     void returnToVersion0RestoresTheEtcdClusterVersion() {
@@ -325,12 +324,13 @@ final class MixedClusterApplyTest {
 
     @Test
     void replayAppliesEachEntryByTheRulesOfItsVersion() {
-        for (Command command : List.of(
-                new Command.LeaseGrant(7, 1),
-                new Command.ClusterVersion("3.7.0", OptionalInt.of(2)),
-                new Command.LeaseGrant(8, 1),
-                new Command.ClusterVersion("3.7.0", OptionalInt.of(0)),
-                new Command.LeaseGrant(9, 1))) {
+        for (Command command :
+                List.of(
+                        new Command.LeaseGrant(7, 1),
+                        new Command.ClusterVersion("3.7.0", OptionalInt.of(2)),
+                        new Command.LeaseGrant(8, 1),
+                        new Command.ClusterVersion("3.7.0", OptionalInt.of(0)),
+                        new Command.LeaseGrant(9, 1))) {
             append(EntryType.NORMAL, CommandCodec.encode(1, command, Caller.ANONYMOUS));
         }
         StateMachine restarted = StateMachine.open(store);
@@ -355,7 +355,8 @@ final class MixedClusterApplyTest {
 
     @Test
     void laterProtocolVersionStopsTheMember() {
-        assertStopsWithoutApplying("upgrade this member", () -> changeProtocol(ClusterProtocol.LATEST + 1));
+        assertStopsWithoutApplying(
+                "upgrade this member", () -> changeProtocol(ClusterProtocol.LATEST + 1));
     }
 
     private void changeProtocol(int version) {
@@ -366,7 +367,8 @@ final class MixedClusterApplyTest {
         return versionMonitor(OptionalInt.empty(), lowestVersion);
     }
 
-    private ClusterVersionMonitor versionMonitor(OptionalInt nextProtocol, Supplier<Optional<String>> lowestVersion) {
+    private ClusterVersionMonitor versionMonitor(
+            OptionalInt nextProtocol, Supplier<Optional<String>> lowestVersion) {
         return new ClusterVersionMonitor(
                 state,
                 () -> true,
@@ -375,7 +377,11 @@ final class MixedClusterApplyTest {
                     apply(command);
                     return CompletableFuture.completedFuture(null);
                 },
-                () -> nextProtocol.stream().filter(version -> version != state.protocol().version()).findFirst(), () -> CompletableFuture.completedFuture(lowestVersion.get()));
+                () ->
+                        nextProtocol.stream()
+                                .filter(version -> version != state.protocol().version())
+                                .findFirst(),
+                () -> CompletableFuture.completedFuture(lowestVersion.get()));
     }
 
     private void assertStopsWithoutApplying(String expectedMessagePart, Runnable applyEntry) {

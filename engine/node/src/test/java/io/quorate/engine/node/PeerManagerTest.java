@@ -1,6 +1,5 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -9,6 +8,7 @@ import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.protocol.Message;
@@ -54,7 +54,10 @@ final class PeerManagerTest {
                             List.of("http://member:1"),
                             state,
                             event -> {},
-                            () -> {}, failure -> {}, new ProtocolNegotiator(1, 2, 10, state), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                            () -> {},
+                            failure -> {},
+                            new ProtocolNegotiator(1, 2, 10, state),
+                            new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                             new NodeMetrics(new MetricRegistry()).snapshots,
                             () -> 0,
                             (clusterId, self, handler) -> {
@@ -95,7 +98,10 @@ final class PeerManagerTest {
                                 List.of("http://member:1"),
                                 state,
                                 events::add,
-                                () -> {}, failure -> {}, new ProtocolNegotiator(1, 2, 10, state), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                () -> {},
+                                failure -> {},
+                                new ProtocolNegotiator(1, 2, 10, state),
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
                                 (clusterId, self, handler) -> {
@@ -129,7 +135,10 @@ final class PeerManagerTest {
                                 List.of("http://member:1"),
                                 state,
                                 event -> {},
-                                () -> {}, failure -> {}, new ProtocolNegotiator(1, 2, 10, state), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                () -> {},
+                                failure -> {},
+                                new ProtocolNegotiator(1, 2, 10, state),
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
                                 (clusterId, self, handler) -> {

@@ -80,8 +80,7 @@ public final class EtcdCompatibility {
                                     + " first");
             case Command.Downgrade(DowngradeInfo info) when isV35 && info.enabled() ->
                     Optional.of("a downgrade below 3.5; migrate back to etcd first");
-            case Command.RaiseAlarm(Alarm alarm)
-                    when !isKnownToEtcd(alarm) ->
+            case Command.RaiseAlarm(Alarm alarm) when !isKnownToEtcd(alarm) ->
                     Optional.of("an alarm other than NOSPACE and CORRUPT");
             case AuthCommand.RoleGrantPermission grant when isAmbiguousGrant(grant, caller) ->
                     Optional.of(AMBIGUOUS_GRANT_REASON);

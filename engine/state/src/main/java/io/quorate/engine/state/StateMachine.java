@@ -1,6 +1,5 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -8,6 +7,7 @@ import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.index.KeyIndex;
@@ -164,8 +164,8 @@ public final class StateMachine implements AutoCloseable {
      * @param dispatcher runs the short tasks that deliver watch events; must run them promptly and
      *     never reject one
      * @throws io.quorate.spi.storage.StorageException.CorruptionException if a record is malformed
-     * @throws io.quorate.spi.storage.StorageException.IncompatibleFormatException if this build does
-     *     not support the store's cluster protocol version
+     * @throws io.quorate.spi.storage.StorageException.IncompatibleFormatException if this build
+     *     does not support the store's cluster protocol version
      * @throws io.quorate.spi.storage.StorageException.FatalException if the state does not fit in
      *     the heap
      */
@@ -195,8 +195,8 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Sets this member's settings for protocol version 0. A change is flushed, so that offline tools
-     * replay the log with the same settings. Apply thread only.
+     * Sets this member's settings for protocol version 0. A change is flushed, so that offline
+     * tools replay the log with the same settings. Apply thread only.
      */
     public void setEtcdSettings(EtcdApplySettings settings) {
         if (protocol.etcdSettings().equals(settings)) return;
@@ -309,7 +309,8 @@ public final class StateMachine implements AutoCloseable {
                 EtcdReleaseLine release = etcdReleaseLine();
                 membership.apply(version, batch);
                 version.protocolVersion()
-                        .ifPresent(to -> setProtocol(protocol.withVersion(to, position.index(), release)));
+                        .ifPresent(to ->
+                                setProtocol(protocol.withVersion(to, position.index(), release)));
                 yield recordClusterChange(1);
             }
             case Command.RaiseAlarm(Alarm alarm) -> alarmResult(alarms.raise(alarm, batch));
@@ -337,11 +338,7 @@ public final class StateMachine implements AutoCloseable {
         }
         return components
                 .auth()
-                .apply(
-                        command,
-                        writer.revision(),
-                        position.index(), protocol,
-                        writer.batch());
+                .apply(command, writer.revision(), position.index(), protocol, writer.batch());
     }
 
     private boolean hasV2Accounts() {

@@ -110,14 +110,19 @@ final class ProtocolVersionIT {
                 Map.of(
                         "/members", "[{\"id\":1,\"peerURLs\":[\"" + peerUrl + "\"]}]",
                         "/version", "{\"etcdcluster\":\"" + clusterVersion + "\"}");
-        bodies.forEach((path, body) -> peer.createContext(path, exchange -> {
-            try (exchange) {
-                exchange.getResponseHeaders().add("X-Etcd-Cluster-ID", "1");
-                exchange.getResponseHeaders().add("X-Quorate-Protocol-Version", protocolVersion);
-                exchange.sendResponseHeaders(200, 0);
-                exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
-            }
-        }));
+        bodies.forEach((path, body) ->
+                peer.createContext(
+                        path,
+                        exchange -> {
+                            try (exchange) {
+                                exchange.getResponseHeaders().add("X-Etcd-Cluster-ID", "1");
+                                exchange.getResponseHeaders()
+                                        .add("X-Quorate-Protocol-Version", protocolVersion);
+                                exchange.sendResponseHeaders(200, 0);
+                                exchange.getResponseBody()
+                                        .write(body.getBytes(StandardCharsets.UTF_8));
+                            }
+                        }));
         peer.start();
         try {
             Member member = memberFactory.create("joiner", Binaries.quorate()).asClusterMember();

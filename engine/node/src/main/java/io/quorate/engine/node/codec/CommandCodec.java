@@ -1,14 +1,11 @@
 package io.quorate.engine.node.codec;
 
-import com.google.protobuf.UnknownFieldSet;
-import java.nio.ByteBuffer;
-import java.util.OptionalInt;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 
@@ -31,6 +28,7 @@ import io.quorate.api.proto.membership.ClusterVersionSetRequest;
 import io.quorate.api.proto.membership.DowngradeInfoSetRequest;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
@@ -41,9 +39,11 @@ import io.quorate.engine.v2store.V2Command;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * Encodes commands as log entry data in etcd's {@code InternalRaftRequest} format, so that etcd's
@@ -146,8 +146,10 @@ public final class CommandCodec {
             case Command.MemberPromote promote -> throw unexpectedMembershipChange(promote);
         }
         byte[] data = request.build().toByteArray();
-        if (command instanceof Command.ClusterVersion(var _, OptionalInt protocolVersion) && protocolVersion.isPresent()) {
-            return withRequiredProtocol(data, Math.max(ClusterProtocol.NEGOTIATED, protocolVersion.getAsInt()));
+        if (command instanceof Command.ClusterVersion(var _, OptionalInt protocolVersion)
+                && protocolVersion.isPresent()) {
+            return withRequiredProtocol(
+                    data, Math.max(ClusterProtocol.NEGOTIATED, protocolVersion.getAsInt()));
         }
         return data;
     }
@@ -168,18 +170,28 @@ public final class CommandCodec {
      * @return 0 if etcd may receive the entry
      */
     public static int requiredProtocol(byte[] data) {
-        boolean hasTag = data.length > REQUIRED_PROTOCOL_TAG.length && data[0] == REQUIRED_PROTOCOL_TAG[0] && data[1] == REQUIRED_PROTOCOL_TAG[1];
-        return hasTag ? Byte.toUnsignedInt(data[REQUIRED_PROTOCOL_TAG.length]) : ClusterProtocol.ETCD;
+        boolean hasTag =
+                data.length > REQUIRED_PROTOCOL_TAG.length
+                        && data[0] == REQUIRED_PROTOCOL_TAG[0]
+                        && data[1] == REQUIRED_PROTOCOL_TAG[1];
+        return hasTag
+                ? Byte.toUnsignedInt(data[REQUIRED_PROTOCOL_TAG.length])
+                : ClusterProtocol.ETCD;
     }
 
     private static ClusterVersionSetRequest encode(Command.ClusterVersion command) {
         var extensions = UnknownFieldSet.newBuilder();
-        command.protocolVersion().ifPresent(version -> extensions.mergeVarintField(PROTOCOL_VERSION_FIELD, version));
-        return ClusterVersionSetRequest.newBuilder().setVer(command.version()).setUnknownFields(extensions.build()).build();
+        command.protocolVersion()
+                .ifPresent(version -> extensions.mergeVarintField(PROTOCOL_VERSION_FIELD, version));
+        return ClusterVersionSetRequest.newBuilder()
+                .setVer(command.version())
+                .setUnknownFields(extensions.build())
+                .build();
     }
 
     private static Command decode(ClusterVersionSetRequest request) {
-        List<Long> values = request.getUnknownFields().getField(PROTOCOL_VERSION_FIELD).getVarintList();
+        List<Long> values =
+                request.getUnknownFields().getField(PROTOCOL_VERSION_FIELD).getVarintList();
         if (values.isEmpty()) return new Command.ClusterVersion(request.getVer());
         long version = values.getLast();
         if (version < 0 || version > ClusterProtocol.LATEST) {
@@ -245,7 +257,8 @@ public final class CommandCodec {
         Optional<Request> legacyRequest = LegacyV2EntryDecoder.decode(data);
         if (legacyRequest.isPresent()) return legacyRequest.get();
         if (requiredProtocol(data) > ClusterProtocol.LATEST) {
-            throw new UnsupportedEntryException(ClusterProtocol.unsupportedMessage(requiredProtocol(data)));
+            throw new UnsupportedEntryException(
+                    ClusterProtocol.unsupportedMessage(requiredProtocol(data)));
         }
         CodedInputStream in = CodedInputStream.newInstance(data);
         in.setRecursionLimit(MAX_MESSAGE_DEPTH);

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.codec;
 
-import io.quorate.engine.state.command.Command;
 import static java.lang.System.Logger.Level.WARNING;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -10,6 +9,7 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.spi.storage.StorageException;
 
@@ -71,8 +71,8 @@ public final class EntryDecoder {
     }
 
     /**
-     * Returns whether an entry was proposed at a higher protocol version than the one at which it is
-     * applied. Such an entry must be passed to {@link StateMachine#skipIncompatible}.
+     * Returns whether an entry was proposed at a higher protocol version than the one at which it
+     * is applied. Such an entry must be passed to {@link StateMachine#skipIncompatible}.
      */
     public static boolean isIncompatible(Entry entry, Command command, StateMachine state) {
         return CommandCodec.requiredProtocol(entry.data()) > state.protocol().version()

@@ -77,7 +77,11 @@ public final class RaftMessageCodec {
                 message.snapshot() == null
                         ? EMPTY
                         : SnapshotMetadataCodec.encode(message.snapshot());
-        long size = encodedSize(message) + encodedSize(snapshot) + versionSize(envelope.version()) + versionSize(envelope.requestedVersion());
+        long size =
+                encodedSize(message)
+                        + encodedSize(snapshot)
+                        + versionSize(envelope.version())
+                        + versionSize(envelope.requestedVersion());
         byte[] bytes = new byte[Math.toIntExact(size)];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
@@ -122,14 +126,17 @@ public final class RaftMessageCodec {
         out.writeByteArrayNoTag(bytes);
     }
 
-    private static void writeVersion(CodedOutputStream out, int tag, int version) throws IOException {
+    private static void writeVersion(CodedOutputStream out, int tag, int version)
+            throws IOException {
         if (version == Envelope.NO_VERSION) return;
         out.writeUInt32NoTag(tag);
         out.writeUInt32NoTag(version);
     }
 
     private static int versionSize(int version) {
-        return version == Envelope.NO_VERSION ? 0 : 2 + CodedOutputStream.computeUInt32SizeNoTag(version);
+        return version == Envelope.NO_VERSION
+                ? 0
+                : 2 + CodedOutputStream.computeUInt32SizeNoTag(version);
     }
 
     /** Returns the encoded size, excluding the snapshot. */
@@ -212,7 +219,11 @@ public final class RaftMessageCodec {
                     long number = in.readUInt64();
                     long restrictedOrdinal = number - RESTRICTED_TYPE_OFFSET;
                     restricted = restrictedOrdinal >= 0 && restrictedOrdinal < MESSAGE_TYPES.length;
-                    type = byOrdinal(MESSAGE_TYPES, restricted ? restrictedOrdinal : number, "message");
+                    type =
+                            byOrdinal(
+                                    MESSAGE_TYPES,
+                                    restricted ? restrictedOrdinal : number,
+                                    "message");
                 }
                 case TO -> to = in.readUInt64();
                 case FROM -> from = in.readUInt64();
@@ -232,20 +243,22 @@ public final class RaftMessageCodec {
             }
         }
         if (type == null) throw new IllegalArgumentException("message has no type");
-        var message = new Message(
-                type,
-                to,
-                from,
-                term,
-                logTerm,
-                index,
-                entries,
-                commit,
-                vote,
-                snapshot,
-                reject,
-                rejectHint,
-                context, List.of());
+        var message =
+                new Message(
+                        type,
+                        to,
+                        from,
+                        term,
+                        logTerm,
+                        index,
+                        entries,
+                        commit,
+                        vote,
+                        snapshot,
+                        reject,
+                        rejectHint,
+                        context,
+                        List.of());
         return new Envelope(message, restricted, version, requestedVersion);
     }
 

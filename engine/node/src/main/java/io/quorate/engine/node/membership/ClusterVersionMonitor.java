@@ -1,7 +1,5 @@
 package io.quorate.engine.node.membership;
 
-import java.util.OptionalInt;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
@@ -10,10 +8,12 @@ import io.quorate.engine.node.runtime.TickRetry;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.model.DowngradeInfo;
 
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -22,7 +22,8 @@ import java.util.function.Supplier;
 
 /**
  * Maintains the cluster version on the leader: sets it in a new cluster, raises it after an
- * upgrade, and lowers it for a downgrade. The cluster protocol version is changed by the same entries.
+ * upgrade, and lowers it for a downgrade. The cluster protocol version is changed by the same
+ * entries.
  *
  * <p>In a cluster with etcd members, the initial version is that of the oldest member, and a
  * version of 3.5 or later is never raised. etcd does not join a cluster with a newer version than
@@ -47,7 +48,8 @@ public final class ClusterVersionMonitor {
     /**
      * Creates a monitor.
      *
-     * @param isLeader whether this member is the leader and has applied all entries of earlier terms
+     * @param isLeader whether this member is the leader and has applied all entries of earlier
+     *     terms
      * @param nextProtocolVersion supplies the protocol version to change to, if any
      * @param lowestPeerVersion queries {@link PeerVersionClient#fetchLowestVersion}; used only in a
      *     cluster with etcd members
@@ -56,7 +58,9 @@ public final class ClusterVersionMonitor {
             StateMachine state,
             BooleanSupplier isLeader,
             BooleanSupplier isStopping,
-            Function<Command, CompletableFuture<Result>> proposer, Supplier<OptionalInt> nextProtocolVersion, Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion) {
+            Function<Command, CompletableFuture<Result>> proposer,
+            Supplier<OptionalInt> nextProtocolVersion,
+            Supplier<CompletableFuture<Optional<String>>> lowestPeerVersion) {
         this.state = state;
         this.isLeader = isLeader;
         this.isStopping = isStopping;
@@ -82,19 +86,21 @@ public final class ClusterVersionMonitor {
 
     /** Returns whether a change of the protocol version is in flight. */
     private boolean changeProtocolIfNeeded() {
-        OptionalInt protocolVersion = isLeader.getAsBoolean() ? nextProtocolVersion.get() : OptionalInt.empty();
+        OptionalInt protocolVersion =
+                isLeader.getAsBoolean() ? nextProtocolVersion.get() : OptionalInt.empty();
         if (protocolVersion.isEmpty()) return false;
         if (protocolChangeInFlight.compareAndSet(false, true)) {
             String version = clusterVersionAt(protocolVersion.getAsInt());
             String current = state.clusterVersion().orElse("");
             boolean changesVersion = !version.equals(current);
             if (changesVersion) logProposal(current, version);
-            var _ = proposer.apply(new Command.ClusterVersion(version, protocolVersion))
-                    .whenComplete((result, thrown) -> {
-                        protocolChangeInFlight.set(false);
-                        if (thrown == null && changesVersion) logUpdated(version);
-                        retry.schedule();
-                    });
+            var _ =
+                    proposer.apply(new Command.ClusterVersion(version, protocolVersion))
+                            .whenComplete((result, thrown) -> {
+                                protocolChangeInFlight.set(false);
+                                if (thrown == null && changesVersion) logUpdated(version);
+                                retry.schedule();
+                            });
         }
         return true;
     }
@@ -130,9 +136,11 @@ public final class ClusterVersionMonitor {
         // Repeat a negotiated protocol version, so that this cluster version cannot take effect at
         // version 0 if a return to it is already in the log.
         int protocolVersion = state.protocol().version();
-        proposer.apply(protocolVersion >= ClusterProtocol.NEGOTIATED
-                        ? new Command.ClusterVersion(target, OptionalInt.of(protocolVersion))
-                        : new Command.ClusterVersion(target))
+        proposer.apply(
+                        protocolVersion >= ClusterProtocol.NEGOTIATED
+                                ? new Command.ClusterVersion(
+                                        target, OptionalInt.of(protocolVersion))
+                                : new Command.ClusterVersion(target))
                 .whenComplete((result, thrown) -> {
                     if (thrown == null) {
                         logUpdated(target);
@@ -145,14 +153,23 @@ public final class ClusterVersionMonitor {
     private static void logProposal(String current, String target) {
         String to = ServerVersion.majorMinor(target);
         if (current.isEmpty()) {
-            LOG.log(INFO, "setting up initial cluster version using v3 API", LogFields.of("cluster-version", to));
+            LOG.log(
+                    INFO,
+                    "setting up initial cluster version using v3 API",
+                    LogFields.of("cluster-version", to));
         } else {
-            LOG.log(INFO, "updating cluster version using v3 API", LogFields.of("from", ServerVersion.majorMinor(current), "to", to));
+            LOG.log(
+                    INFO,
+                    "updating cluster version using v3 API",
+                    LogFields.of("from", ServerVersion.majorMinor(current), "to", to));
         }
     }
 
     private static void logUpdated(String version) {
-        LOG.log(INFO, "cluster version is updated", LogFields.of("cluster-version", ServerVersion.majorMinor(version)));
+        LOG.log(
+                INFO,
+                "cluster version is updated",
+                LogFields.of("cluster-version", ServerVersion.majorMinor(version)));
     }
 
     /** Called at each Raft tick. */

@@ -21,7 +21,6 @@ public record ExistingCluster(long clusterId, List<Member> members, boolean lega
         this(clusterId, members, false);
     }
 
-
     public ExistingCluster {
         members = List.copyOf(members);
     }

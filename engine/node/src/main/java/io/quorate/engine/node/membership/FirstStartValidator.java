@@ -124,7 +124,9 @@ public final class FirstStartValidator {
         members.add(new Member(identity.memberId(), "", ownUrls, List.of(), false));
         // The bootstrap rejects a cluster ID that differs from the stored one.
         return new ExistingCluster(
-                probedCluster.map(ExistingCluster::clusterId).orElse(identity.clusterId()), members, probedCluster.filter(ExistingCluster::legacyLog).isPresent());
+                probedCluster.map(ExistingCluster::clusterId).orElse(identity.clusterId()),
+                members,
+                probedCluster.filter(ExistingCluster::legacyLog).isPresent());
     }
 
     private static IllegalArgumentException peerUrlMismatchError(

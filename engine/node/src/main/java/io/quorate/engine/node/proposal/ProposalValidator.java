@@ -69,7 +69,8 @@ public final class ProposalValidator {
                 checkPeerUrls(member.peerUrls());
             }
             case Command.MemberUpdate update -> checkPeerUrls(update.peerUrls());
-            case Command.ClusterVersion(String version, var _) -> RequestValidator.checkVersion(version);
+            case Command.ClusterVersion(String version, var _) ->
+                    RequestValidator.checkVersion(version);
             case Command.Downgrade(DowngradeInfo info) -> {
                 if (info.enabled()) RequestValidator.checkVersion(info.targetVersion());
             }

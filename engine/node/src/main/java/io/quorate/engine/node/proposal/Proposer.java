@@ -1,6 +1,5 @@
 package io.quorate.engine.node.proposal;
 
-import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.apply.ApplyObserver;
@@ -21,6 +20,7 @@ import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
@@ -182,7 +182,12 @@ public final class Proposer {
         }
         return state.protocol().isEtcdCompatible()
                 ? postInMixedCluster(command, caller, term, idempotent)
-                : encodeAndPost(command, caller, term, idempotent, EtcdCompatibility.needsNativeMode(command));
+                : encodeAndPost(
+                        command,
+                        caller,
+                        term,
+                        idempotent,
+                        EtcdCompatibility.needsNativeMode(command));
     }
 
     /** Returns false for the commands that make up the bulk of the write load. */
@@ -228,13 +233,18 @@ public final class Proposer {
         }
         try {
             return encodeAndPost(
-                    command, compatibility.checkBeforeProposal(command, caller), term, idempotent, /* nativeOnly= */ false);
+                    command,
+                    compatibility.checkBeforeProposal(command, caller),
+                    term,
+                    idempotent,
+                    /* nativeOnly= */ false);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    private CompletableFuture<Result> encodeAndPost(Command command, Caller caller, long term, boolean idempotent, boolean nativeOnly) {
+    private CompletableFuture<Result> encodeAndPost(
+            Command command, Caller caller, long term, boolean idempotent, boolean nativeOnly) {
         long id = requestIds.next();
         byte[] data = encode(id, command, caller, nativeOnly);
         if (data.length > maxRequestBytes) {
@@ -252,7 +262,8 @@ public final class Proposer {
                                     id,
                                     command,
                                     caller,
-                                    encode(id, command, caller, nativeOnly), term,
+                                    encode(id, command, caller, nativeOnly),
+                                    term,
                                     idempotent));
         }
         return post(id, command, caller, data, term, idempotent);

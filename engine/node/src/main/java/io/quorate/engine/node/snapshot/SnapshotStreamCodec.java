@@ -1,15 +1,14 @@
 package io.quorate.engine.node.snapshot;
 
-import io.quorate.spi.storage.StorageException;
-import io.quorate.engine.state.schema.MetaStore;
-import java.util.Arrays;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StorageException;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -18,6 +17,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.storage;
 
-import java.util.function.LongSupplier;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * Adapts a {@link RaftLog} to Raft's {@link LogStorage}, and is the only writer of that log.
@@ -63,8 +63,9 @@ public final class RaftLogStorage implements LogStorage {
      *     stored commit index is lower
      * @param conf the configuration at that index
      * @param snapshots creates the snapshots that Raft requests
-     * @param minBaseIndex supplies the index of the last entry that must not be sent to a peer. Once
-     *     applied, the entries up to it appear compacted, so that Raft sends a snapshot instead
+     * @param minBaseIndex supplies the index of the last entry that must not be sent to a peer.
+     *     Once applied, the entries up to it appear compacted, so that Raft sends a snapshot
+     *     instead
      */
     public RaftLogStorage(
             RaftLog log,
@@ -72,7 +73,8 @@ public final class RaftLogStorage implements LogStorage {
             long cacheBytes,
             long appliedIndex,
             ConfState conf,
-            OutgoingSnapshots snapshots, LongSupplier minBaseIndex) {
+            OutgoingSnapshots snapshots,
+            LongSupplier minBaseIndex) {
         this.log = log;
         this.cache = new EntryCache(cacheBytes);
         this.bytesWritten = bytesWritten;

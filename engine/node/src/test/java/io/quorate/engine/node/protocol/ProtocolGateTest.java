@@ -44,7 +44,8 @@ final class ProtocolGateTest {
 
     private final StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
     private final StateMachine state = StateMachine.open(store);
-    private final ProtocolNegotiator negotiator = new ProtocolNegotiator(1, 2, ELECTION_TICKS, state);
+    private final ProtocolNegotiator negotiator =
+            new ProtocolNegotiator(1, 2, ELECTION_TICKS, state);
     private final ProtocolGate gate = new ProtocolGate(state, negotiator, id -> id == 2);
 
     /** A request is a version, -1 for a legacy peer, or empty for a silent one. */
@@ -59,7 +60,9 @@ final class ProtocolGateTest {
         if (second != null) receiveRequest(2, second);
         if (third != null) receiveRequest(3, third);
 
-        assertEquals(next == null ? OptionalInt.empty() : OptionalInt.of(next), negotiator.nextVersion());
+        assertEquals(
+                next == null ? OptionalInt.empty() : OptionalInt.of(next),
+                negotiator.nextVersion());
     }
 
     @Test
@@ -88,12 +91,14 @@ final class ProtocolGateTest {
         "1,2,0,true", "1,3,0,false", "1,3,1,false", "1,3,2,true",
         "2,2,0,false", "2,2,1,true", "2,2,2,true", "2,3,0,true"
     })
-    void entriesAreRestrictedIfALegacyPeerMustNotApplyThem(int version, long to, int requiredProtocol, boolean restricted) {
+    void entriesAreRestrictedIfALegacyPeerMustNotApplyThem(
+            int version, long to, int requiredProtocol, boolean restricted) {
         startCluster(version);
         byte[] data = CommandCodec.encode(1, COMPACT, Caller.ANONYMOUS);
         if (requiredProtocol > 0) data = CommandCodec.withRequiredProtocol(data, requiredProtocol);
         for (MessageType type : List.of(MessageType.APP, MessageType.PROP)) {
-            byte[] bytes = RaftMessageCodec.encode(gate.wrap(message(type, to, 100, data)).orElseThrow());
+            byte[] bytes =
+                    RaftMessageCodec.encode(gate.wrap(message(type, to, 100, data)).orElseThrow());
 
             assertEquals(type.ordinal() + (restricted ? 64 : 0), bytes[1]);
             assertEquals(type, RaftMessageCodec.decode(bytes).type());
@@ -110,7 +115,8 @@ final class ProtocolGateTest {
 
     @ParameterizedTest
     @CsvSource({"0,2,false", "1,2,true", "2,2,true", "0,3,true", "1,3,false", "2,3,true"})
-    void snapshotIsRestrictedUnlessALegacyPeerHasItsVersion(int version, long to, boolean restricted) {
+    void snapshotIsRestrictedUnlessALegacyPeerHasItsVersion(
+            int version, long to, boolean restricted) {
         Message snapshot = message(MessageType.SNAP, to, 0, new byte[0]);
         assertEquals(restricted, gate.wrapSnapshot(snapshot, version).restricted());
     }
@@ -121,13 +127,15 @@ final class ProtocolGateTest {
         apply(setVersion(0));
         long index = state.applied().index();
 
-        assertEquals(Optional.empty(), gate.wrap(message(MessageType.APP, 2, index - 1, new byte[0])));
+        assertEquals(
+                Optional.empty(), gate.wrap(message(MessageType.APP, 2, index - 1, new byte[0])));
         assertTrue(gate.wrap(message(MessageType.APP, 2, index, new byte[0])).isPresent());
     }
 
     @ParameterizedTest
     @CsvSource({"0,2,true", "0,3,false", "1,2,false", "1,3,true"})
-    void entriesOfALegacyLeaderAreAcceptedOnlyAtItsVersion(int version, long from, boolean accepted) {
+    void entriesOfALegacyLeaderAreAcceptedOnlyAtItsVersion(
+            int version, long from, boolean accepted) {
         startCluster(version);
         Message append = message(MessageType.APP, 1, 0, new byte[0]);
 
@@ -145,7 +153,8 @@ final class ProtocolGateTest {
 
     @Test
     void storeAndSnapshotOfALaterVersionAreRejected() throws IOException {
-        var later = new ClusterProtocol(ClusterProtocol.LATEST + 1, 0, 0, EtcdApplySettings.DEFAULT);
+        var later =
+                new ClusterProtocol(ClusterProtocol.LATEST + 1, 0, 0, EtcdApplySettings.DEFAULT);
         state.putMeta(ClusterProtocol.META_KEY, later.encode());
         state.commit(StateStore.Durability.SYNC).join();
         var snapshot = new ByteArrayOutputStream();
@@ -153,10 +162,12 @@ final class ProtocolGateTest {
             SnapshotStreamCodec.write(view, snapshot);
         }
 
-        assertThrows(StorageException.IncompatibleFormatException.class, () -> StateMachine.open(store));
+        assertThrows(
+                StorageException.IncompatibleFormatException.class, () -> StateMachine.open(store));
         try (var installer = state.beginInstall(new LogPosition(9, 1))) {
             var in = new ByteArrayInputStream(snapshot.toByteArray());
-            assertThrows(NewerClusterException.class, () -> SnapshotStreamCodec.read(in, installer));
+            assertThrows(
+                    NewerClusterException.class, () -> SnapshotStreamCodec.read(in, installer));
         }
     }
 
@@ -170,7 +181,9 @@ final class ProtocolGateTest {
     }
 
     private void addMember(long id) {
-        apply(new Command.MemberAdd(new Member(id, "", List.of("http://p" + id), List.of(), false)));
+        apply(
+                new Command.MemberAdd(
+                        new Member(id, "", List.of("http://p" + id), List.of(), false)));
     }
 
     private static Command setVersion(int version) {
@@ -183,12 +196,15 @@ final class ProtocolGateTest {
 
     private void receiveRequest(long from, int version) {
         Message response = message(MessageType.HEARTBEAT_RESP, 1, 0, new byte[0]);
-        byte[] bytes = RaftMessageCodec.encode(new Envelope(response, false, Envelope.NO_VERSION, version));
+        byte[] bytes =
+                RaftMessageCodec.encode(
+                        new Envelope(response, false, Envelope.NO_VERSION, version));
         assertTrue(gate.accept(from, RaftMessageCodec.decodeEnvelope(bytes)));
     }
 
     private static Message message(MessageType type, long to, long index, byte[] data) {
         List<Entry> entries = List.of(new Entry(1, index + 1, EntryType.NORMAL, data));
-        return new Message(type, to, 1, 1, 1, index, entries, 0, 0, null, false, 0, new byte[0], List.of());
+        return new Message(
+                type, to, 1, 1, 1, index, entries, 0, 0, null, false, 0, new byte[0], List.of());
     }
 }

@@ -34,7 +34,8 @@ class LogWriteQueueTest {
                             Long.MAX_VALUE,
                             0,
                             ConfState.EMPTY,
-                            new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE), () -> 0),
+                            new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE),
+                            () -> 0),
                     MemoryPool.unlimited("raft"),
                     new DiskSpaceMonitor(1, List::of, alarm -> new CompletableFuture<>(), () -> {}),
                     () -> {});

@@ -32,7 +32,8 @@ class RaftLogStorageTest {
 
     private final SimulatedLog log = new SimulatedLog();
     private final RaftLogStorage storage =
-            new RaftLogStorage(log, bytes -> {}, Long.MAX_VALUE, 0, ConfState.EMPTY, NO_SNAPSHOTS, () -> 0);
+            new RaftLogStorage(
+                    log, bytes -> {}, Long.MAX_VALUE, 0, ConfState.EMPTY, NO_SNAPSHOTS, () -> 0);
 
     @Test
     void commitIndexAloneIsNotWritten() {
@@ -84,7 +85,13 @@ class RaftLogStorageTest {
         append(entries(1, 9, 1), new HardState(1, 7, 2));
         var restartedStorage =
                 new RaftLogStorage(
-                        log, bytes -> {}, Long.MAX_VALUE, 5, ConfState.EMPTY, NO_SNAPSHOTS, () -> 0);
+                        log,
+                        bytes -> {},
+                        Long.MAX_VALUE,
+                        5,
+                        ConfState.EMPTY,
+                        NO_SNAPSHOTS,
+                        () -> 0);
         assertEquals(new HardState(1, 7, 5), restartedStorage.initialState().hardState());
     }
 
@@ -97,7 +104,13 @@ class RaftLogStorageTest {
         append(entries, new HardState(1, 7, 2));
         var restartedStorage =
                 new RaftLogStorage(
-                        log, bytes -> {}, Long.MAX_VALUE, 0, ConfState.EMPTY, NO_SNAPSHOTS, () -> 0);
+                        log,
+                        bytes -> {},
+                        Long.MAX_VALUE,
+                        0,
+                        ConfState.EMPTY,
+                        NO_SNAPSHOTS,
+                        () -> 0);
         assertEquals(new HardState(1, 7, 5), restartedStorage.initialState().hardState());
     }
 

@@ -1,22 +1,21 @@
 package io.quorate.engine.server.bootstrap;
 
-import io.quorate.api.http.server.ConfigException;
-import java.util.Map;
-import io.quorate.api.common.JsonReader;
-import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.state.compat.EtcdReleaseLine;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.Response;
 import io.quorate.api.http.client.TlsLayer;
+import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.TlsContexts;
+import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
@@ -24,6 +23,7 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -55,8 +55,8 @@ final class ClusterProbe {
     /**
      * Returns the cluster as reported by the first peer that responds, or empty if none does.
      *
-     * @param joining whether this member is about to join. If so, an unreachable peer is logged as a
-     *     warning, and the cluster's versions are checked
+     * @param joining whether this member is about to join. If so, an unreachable peer is logged as
+     *     a warning, and the cluster's versions are checked
      * @throws ConfigException if the cluster is too new for this build
      */
     Optional<ExistingCluster> fetchCluster(List<MemberUrl> peers, boolean joining) {
@@ -92,13 +92,15 @@ final class ClusterProbe {
                             .orElseThrow(() ->
                                     new IOException("response has no X-Etcd-Cluster-ID header"));
             List<Member> members = MemberJson.readList(response.body());
-            boolean legacyLog = joining && checkVersions(client, peer, response) == ClusterProtocol.LEGACY;
+            boolean legacyLog =
+                    joining && checkVersions(client, peer, response) == ClusterProtocol.LEGACY;
             return new ExistingCluster(Long.parseUnsignedLong(clusterId, 16), members, legacyLog);
         }
     }
 
     /** Rejects a cluster that is too new, and returns its protocol version. */
-    private int checkVersions(HttpClient client, MemberUrl peer, Response members) throws IOException {
+    private int checkVersions(HttpClient client, MemberUrl peer, Response members)
+            throws IOException {
         Response versions = get(client, peer, "/version");
         if (versions.status() == 200
                 && JsonReader.parse(versions.text()) instanceof Map<?, ?> fields
@@ -117,7 +119,9 @@ final class ClusterProbe {
         }
         int protocolVersion = Integer.parseInt(header.get());
         if (protocolVersion > ClusterProtocol.LATEST) {
-            throw new ConfigException("incompatible with current running cluster: " + ClusterProtocol.unsupportedMessage(protocolVersion));
+            throw new ConfigException(
+                    "incompatible with current running cluster: "
+                            + ClusterProtocol.unsupportedMessage(protocolVersion));
         }
         return protocolVersion;
     }

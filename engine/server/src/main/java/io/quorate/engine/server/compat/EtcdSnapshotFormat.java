@@ -1,6 +1,5 @@
 package io.quorate.engine.server.compat;
 
-import io.quorate.engine.node.snapshot.NewerClusterException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.BoltWriter;
@@ -8,6 +7,7 @@ import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.formats.datadir.V2StoreSnapshot;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.snapshot.NewerClusterException;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.engine.state.StateMachine;
@@ -145,7 +145,7 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
             Snapshot snapshot, long databaseIndex, EtcdMembership membership) throws IOException {
         if (membership.releaseLine() == EtcdReleaseLine.LATER) {
             throw new NewerClusterException(
-"snapshot has cluster version %s, which release %s does not support; upgrade this member first"
+                    "snapshot has cluster version %s, which release %s does not support; upgrade this member first"
                             .formatted(membership.version(), ServerVersion.ETCD));
         }
         // If the database file were ahead of the snapshot index, the entries in between would be

@@ -1,6 +1,5 @@
 package io.quorate.engine.server.compat;
 
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +9,7 @@ import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.spi.storage.LogPosition;
@@ -54,7 +54,7 @@ final class EtcdSnapshotFormatTest {
         format = new EtcdSnapshotFormat(directory.resolve("incoming.db"));
         sender = newStateMachine();
         receiver = newStateMachine();
-        
+
         for (long id : new long[] {1, LEARNER_ID, 3}) addMember(id);
         apply(new Command.MemberRemove(3));
         apply(new Command.MemberAttributes(1, "one", List.of("http://c")));

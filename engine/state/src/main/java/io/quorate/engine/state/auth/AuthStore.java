@@ -1,8 +1,8 @@
 package io.quorate.engine.state.auth;
 
-import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
@@ -114,8 +114,7 @@ public final class AuthStore {
                     revokeRole(user, role, batch);
             case AuthCommand.RoleAdd(String name) -> addRole(name, batch);
             case AuthCommand.RoleDelete(String role) -> deleteRole(role, batch);
-            case AuthCommand.RoleGrantPermission grant ->
-                    grantPermission(grant, protocol, batch);
+            case AuthCommand.RoleGrantPermission grant -> grantPermission(grant, protocol, batch);
             case AuthCommand.RoleRevokePermission revoke -> revokePermission(revoke, batch);
             case AuthCommand.Status status -> {
                 return new Result.AuthStatus(revision, current.enabled(), current.revision());
@@ -267,7 +266,8 @@ public final class AuthStore {
                 replaced = true;
             }
             // etcd compares only with the first permission that has this key.
-            if (protocol.isEtcdCompatible() && Arrays.equals(existingPermission.key(), newPermission.key())) {
+            if (protocol.isEtcdCompatible()
+                    && Arrays.equals(existingPermission.key(), newPermission.key())) {
                 break;
             }
         }

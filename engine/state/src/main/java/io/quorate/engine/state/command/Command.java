@@ -1,6 +1,5 @@
 package io.quorate.engine.state.command;
 
-import java.util.OptionalInt;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -9,6 +8,7 @@ import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.v2store.V2Command;
 
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * A command of the replicated state machine. Its effect depends only on the command and the current

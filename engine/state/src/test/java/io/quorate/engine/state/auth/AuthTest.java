@@ -1,6 +1,5 @@
 package io.quorate.engine.state.auth;
 
-import java.util.OptionalInt;
 import static io.quorate.engine.state.Requests.bytes;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** Tests user and role management, and permission checks. */
 class AuthTest {

@@ -1,12 +1,12 @@
 package io.quorate.engine.state.command;
 
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.engine.state.FakeStateStore;
 import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -46,7 +46,10 @@ class StateFuzzTest {
      * the value.
      */
     @FuzzTarget(
-            allowedExceptions = {StorageException.CorruptionException.class, StorageException.IncompatibleFormatException.class},
+            allowedExceptions = {
+                StorageException.CorruptionException.class,
+                StorageException.IncompatibleFormatException.class
+            },
             saveGeneratedInputs = false)
     void records(byte[] input) {
         var batch = new WriteBatch();

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.membership.ExistingCluster;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -12,6 +11,7 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Caller;
@@ -48,7 +48,9 @@ final class MembersEndpoints implements HttpService {
 
     private void listMembers(ServerRequest request, ServerResponse response) {
         response.header(ClusterIdHeader.of(node));
-        response.header(ExistingCluster.PROTOCOL_HEADER, Integer.toString(node.state().protocol().version()));
+        response.header(
+                ExistingCluster.PROTOCOL_HEADER,
+                Integer.toString(node.state().protocol().version()));
         sendMembers(request, response);
     }
 

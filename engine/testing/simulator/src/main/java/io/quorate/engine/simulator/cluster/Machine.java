@@ -1,9 +1,5 @@
 package io.quorate.engine.simulator.cluster;
 
-import io.quorate.spi.transport.Transport;
-import io.quorate.spi.transport.Peer;
-import io.quorate.engine.node.peer.PeerHandler;
-import io.quorate.engine.node.peer.TransportFactory;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.metrics.MetricRegistry;
@@ -13,10 +9,14 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.FirstStartValidator;
+import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.transport.Peer;
+import io.quorate.spi.transport.Transport;
 
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,9 @@ final class Machine {
     /** The last revision that the machine's watch has delivered. Revision 1 has no events. */
     long lastWatchedRevision = 1;
 
-    /** Whether the member is configured for etcd's transport, and so requests protocol version 0. */
+    /**
+     * Whether the member is configured for etcd's transport, and so requests protocol version 0.
+     */
     boolean requestsEtcdProtocol;
 
     Machine(

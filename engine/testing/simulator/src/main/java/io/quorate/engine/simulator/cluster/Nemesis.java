@@ -362,7 +362,11 @@ public final class Nemesis {
     private void changeRequestedProtocol(Machine victim, Machine leader) {
         // At version 0, the first cluster version is negotiated over HTTP, which is not simulated.
         if (leader.incarnation().node().state().clusterVersion().isEmpty()) return;
-        Machine machine = cluster.machines().stream().filter(other -> other.isUp() && other.requestsEtcdProtocol).findFirst().orElse(victim);
+        Machine machine =
+                cluster.machines().stream()
+                        .filter(other -> other.isUp() && other.requestsEtcdProtocol)
+                        .findFirst()
+                        .orElse(victim);
         machine.requestsEtcdProtocol = !machine.requestsEtcdProtocol;
         crash(machine);
     }

@@ -1,6 +1,5 @@
 package io.quorate.engine.simulator.cluster;
 
-import io.quorate.engine.state.compat.ClusterProtocol;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.node.Node;
@@ -13,6 +12,7 @@ import io.quorate.engine.simulator.storage.StableStorage;
 import io.quorate.engine.simulator.trace.EventTrace;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.KvHash;
@@ -373,7 +373,10 @@ public final class SimulatedCluster {
             return false;
         }
         Node node = leader.incarnation().node();
-        boolean requestsEtcdProtocol = node.state().members().stream().map(member -> findMachine(member.id())).anyMatch(machine -> machine != null && machine.requestsEtcdProtocol);
+        boolean requestsEtcdProtocol =
+                node.state().members().stream()
+                        .map(member -> findMachine(member.id()))
+                        .anyMatch(machine -> machine != null && machine.requestsEtcdProtocol);
         int protocolVersion = requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST;
         KvHash hash = null;
         for (Member member : node.state().members()) {
@@ -384,7 +387,7 @@ public final class SimulatedCluster {
             Node other = machine.incarnation().node();
             if (other.appliedIndex() < node.committedIndex()
                     || other.state().protocol().version() != protocolVersion
-|| other.state().isCompactionPending()
+                    || other.state().isCompactionPending()
                     || !other.state().leases().isEmpty()
                     || other.state().revision() != node.state().revision()
                     || machine.lastWatchedRevision != node.state().revision()) {

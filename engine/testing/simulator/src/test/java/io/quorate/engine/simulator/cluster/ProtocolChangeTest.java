@@ -32,7 +32,8 @@ class ProtocolChangeTest {
             }
             returns += cluster.checker().returnsToEtcdProtocol();
         }
-        System.out.printf("simulator: %d seeds, %d returns to protocol version 0%n", SEEDS, returns);
+        System.out.printf(
+                "simulator: %d seeds, %d returns to protocol version 0%n", SEEDS, returns);
         assertTrue(returns >= SEEDS / 2, "too few changes of the protocol version: " + returns);
     }
 }
