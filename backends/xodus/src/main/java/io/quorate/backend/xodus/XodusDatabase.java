@@ -252,6 +252,11 @@ final class XodusDatabase implements AutoCloseable {
         return files.checkpoint().sequence();
     }
 
+    /** Returns the size of a data file, which was fixed when the environment was created. */
+    long fileBytes() {
+        return files.checkpoint().fileBytes();
+    }
+
     /** Returns whether a sync would free disk space. */
     boolean hasGarbage() {
         return files.hasGarbage();

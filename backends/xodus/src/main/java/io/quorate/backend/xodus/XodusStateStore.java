@@ -18,6 +18,7 @@ import jetbrains.exodus.env.Transaction;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -36,6 +37,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * old environment is deleted when its last view closes.
  */
 final class XodusStateStore implements StateStore {
+    private static final System.Logger LOG =
+            System.getLogger(XodusStateStore.class.getPackageName());
+
     private final StorageEnv env;
     private final XodusSettings settings;
     private final AutoCloseable directoryLock;
@@ -118,6 +122,7 @@ final class XodusStateStore implements StateStore {
         try {
             XodusStateStore store = opener.call(() -> openLocked(env, settings, directoryLock));
             opened = true;
+            store.shrinkFilesToBudget();
             GcTimer.start(store.syncer, store::reclaimSpace);
             return store;
         } finally {
@@ -136,6 +141,30 @@ final class XodusStateStore implements StateStore {
             return new XodusStateStore(env, settings, directoryLock, failureLatch, database);
         } catch (IOException e) {
             throw StorageException.of("cannot open the state store in " + env.directory(), e);
+        }
+    }
+
+    /**
+     * Rewrites a store that was created with more memory. Garbage collection of one of its files
+     * can take almost twice the file's size on the heap. Closes the store if this throws.
+     */
+    private void shrinkFilesToBudget() {
+        long fileBytes;
+        synchronized (lock) {
+            fileBytes = currentRef.database.fileBytes();
+        }
+        if (fileBytes <= Math.max(settings.fileBytes(), env.memoryBudgetBytes())) return;
+        LOG.log(Level.INFO, "defragmenting the state store to fit its files to the memory budget");
+        try {
+            defragment();
+        } catch (StorageException.NoSpaceException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "the state store's files exceed the memory budget, and the disk is too full to"
+                            + " rewrite them; free space and run etcdctl defrag");
+        } catch (RuntimeException e) {
+            close();
+            throw e;
         }
     }
 
