@@ -207,8 +207,7 @@ final class NodeComponents {
 
         // Shutdown handling and the inputs of the Raft loop.
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
-        var inboundThrottle =
-                new InboundThrottle(memory.logBuffer(), config.electionTimeout().dividedBy(4));
+        var inboundThrottle = new InboundThrottle(memory, config.electionTimeout().dividedBy(4));
         this.readLimit = new PendingRequestLimit(memory.reads());
         this.renewalLimit = new PendingRequestLimit(memory.renewals());
         this.inbox =
@@ -579,7 +578,7 @@ final class NodeComponents {
                 bootstrap.conf(),
                 state.applied(),
                 storage,
-                memory.logBuffer(),
+                memory,
                 diskMonitor,
                 new RaftLoop.LogCompactor(config.catchUpEntries(), config.maxLogBytes()),
                 new ReadIndexQueue(metrics, initialReadId),

@@ -55,6 +55,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -85,6 +86,12 @@ final class PeerManager implements PeerSender, AutoCloseable {
             "peer runs etcd or an earlier build and cannot follow the cluster protocol version;"
                     + " upgrade it, or restart a member with --transport=rafthttp if it runs etcd";
 
+    /** The decoding overhead of a batch that every connection may have at the same time. */
+    private static final long MAX_CONCURRENT_OVERHEAD_BYTES = 128 << 10;
+
+    /** The size of a forwarded entry that every connection may validate at the same time. */
+    private static final int MAX_CONCURRENT_PROPOSAL_BYTES = 4 << 10;
+
     private final LogIdentity identity;
     private final StateMachine state;
     private final Consumer<RaftEvent> raftEventSink;
@@ -109,6 +116,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final Map<Long, Peer> announcedPeers = new LinkedHashMap<>();
     private int ticks;
     private final Semaphore snapshotPermit = new Semaphore(1);
+
+    /** Admits one thread at a time to decoding that needs much more memory than its input. */
+    private final ReentrantLock largeDecodeLock = new ReentrantLock(/* fair= */ true);
+
     // The last warning per peer, so that repeated rejections are logged once.
     private final Map<Long, String> lastWarnings = new ConcurrentHashMap<>();
 
@@ -277,7 +288,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
             raftEventSink.accept(new RaftEvent.SnapshotSent(to, false));
             return;
         }
-        LOG.log(INFO, "sending database snapshot", logFields(to, message.requireSnapshot()));
+        // The callback must not retain the message, whose data may be a whole v2 store.
+        Map<String, Object> fields = logFields(to, message.requireSnapshot());
+        LOG.log(INFO, "sending database snapshot", fields);
         SnapshotMetrics.Transfer transfer = metrics.startSend(to);
         long start = nanoTime.getAsLong();
         transport
@@ -286,14 +299,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 .whenComplete((done, thrown) -> {
                     transfer.end(thrown == null, nanoTime.getAsLong() - start);
                     if (thrown == null) {
-                        LOG.log(
-                                INFO,
-                                "sent database snapshot",
-                                logFields(to, message.requireSnapshot()));
+                        LOG.log(INFO, "sent database snapshot", fields);
                     } else {
-                        var fields = logFields(to, message.requireSnapshot());
-                        fields.put("error", String.valueOf(thrown.getMessage()));
-                        LOG.log(WARNING, "failed to send database snapshot", fields);
+                        var failure = new LinkedHashMap<>(fields);
+                        failure.put("error", String.valueOf(thrown.getMessage()));
+                        LOG.log(WARNING, "failed to send database snapshot", failure);
                     }
                     raftEventSink.accept(new RaftEvent.SnapshotSent(to, thrown == null));
                 });
@@ -393,9 +403,32 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
         @Override
         public void onMessages(long from, List<byte[]> encodedMessages) {
-            List<Message> messages = new ArrayList<>(encodedMessages.size());
-            for (byte[] bytes : encodedMessages) decodeInto(from, bytes, messages);
-            if (!messages.isEmpty()) raftEventSink.accept(new RaftEvent.Step(messages));
+            long overhead = 0;
+            for (byte[] bytes : encodedMessages) {
+                overhead += RaftMessageCodec.decodedOverhead(bytes);
+            }
+            // The lock is held until the sink has reserved memory for the messages.
+            boolean isLarge = overhead > MAX_CONCURRENT_OVERHEAD_BYTES;
+            if (isLarge) largeDecodeLock.lock();
+            try {
+                List<Message> messages = new ArrayList<>(encodedMessages.size());
+                for (byte[] bytes : encodedMessages) decodeInto(from, bytes, messages);
+                if (!messages.isEmpty()) raftEventSink.accept(new RaftEvent.Step(messages));
+            } finally {
+                if (isLarge) largeDecodeLock.unlock();
+            }
+        }
+
+        private Optional<String> rejectionReason(Entry entry) {
+            if (entry.data().length <= MAX_CONCURRENT_PROPOSAL_BYTES) {
+                return ProposalValidator.rejectionReason(entry, state);
+            }
+            largeDecodeLock.lock();
+            try {
+                return ProposalValidator.rejectionReason(entry, state);
+            } finally {
+                largeDecodeLock.unlock();
+            }
         }
 
         private void decodeInto(long from, byte[] bytes, List<Message> target) {
@@ -424,7 +457,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         private void addValidProposalEntries(long from, Message proposal, List<Message> target) {
             List<Entry> validEntries = new ArrayList<>(proposal.entries().size());
             for (Entry entry : proposal.entries()) {
-                Optional<String> rejection = ProposalValidator.rejectionReason(entry, state);
+                Optional<String> rejection = rejectionReason(entry);
                 if (rejection.isEmpty()) validEntries.add(entry);
                 else {
                     warnOnce(

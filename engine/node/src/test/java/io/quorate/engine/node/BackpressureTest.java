@@ -12,6 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.raft.protocol.EntryId;
+import io.quorate.engine.raft.protocol.MessageFactory;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
@@ -146,6 +149,76 @@ class BackpressureTest {
         }
         try (var member = new TestMember(storage.log(), storage.store()).awaitReady()) {
             assertEquals(0, member.getAll().count());
+        }
+    }
+
+    @Test
+    void deleteThatWouldWaitForDiskSpaceIsRejected() {
+        var store = new SimulatedStore();
+        try (var member = new TestMember(TestMember.CONFIG.with(memory), log, store).awaitReady()) {
+            await(member.node.propose(new Command.LeaseGrant(7, 3600)));
+            for (int i = 0; i < 20; i++) {
+                await(
+                        member.node.propose(
+                                new Command.Put(
+                                        bytes("k" + i + VALUE),
+                                        new byte[0],
+                                        7,
+                                        false,
+                                        false,
+                                        false)));
+            }
+            store.failCommitsWith(new StorageException.NoSpaceException("full", null));
+            await(member.put("small", "v"));
+            await(member.node.propose(new Command.LeaseCheckpoint(List.of())));
+
+            var delete = new Command.DeleteRange(bytes("k"), bytes("l"), false);
+            var txn =
+                    new Command.Txn(
+                            List.of(), List.of(), List.of(new Command.DeleteRangeOp(delete)));
+            for (Command command : List.of(delete, txn, new Command.LeaseRevoke(7))) {
+                assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(command)));
+            }
+            await(member.node.propose(new Command.DeleteRange(bytes("small"), new byte[0], false)));
+            assertEquals(20, member.getAll().count());
+
+            store.failCommitsWith(null);
+            TestCluster.until(() -> {
+                member.tick();
+                return !member.node.propose(delete).isCompletedExceptionally();
+            });
+            TestCluster.until(() -> member.node.state().keyCount() == 0);
+        }
+    }
+
+    @Test
+    void responsesDoNotAccumulateBehindAStalledDisk() {
+        try (TestCluster cluster = TestCluster.unstarted(2, 10_000)) {
+            Replica sender = cluster.start("a", new SimulatedLog(), new SimulatedStore());
+            Replica receiver = cluster.start("b", log, new SimulatedStore());
+            cluster.awaitReady();
+            cluster.stopTicks();
+            log.stall();
+            long term = receiver.node.term();
+            int count = 20_000;
+            for (int i = 1; i <= count; i++) {
+                var append =
+                        MessageFactory.append(
+                                receiver.id(),
+                                sender.id(),
+                                term + i,
+                                new EntryId(0, 0),
+                                List.of(),
+                                0);
+                cluster.network.inject(sender.id(), receiver.id(), RaftMessageCodec.encode(append));
+                if (i % 100 > 0) continue;
+                cluster.network.awaitDelivery(receiver.id());
+                await(receiver.node.raftStatus());
+            }
+            long acceptedCount = await(receiver.node.raftStatus()).hardState().term() - term;
+            cluster.network.isolate(receiver.id());
+            log.release();
+            assertTrue(acceptedCount > 1000 && acceptedCount < count, acceptedCount + " accepted");
         }
     }
 

@@ -24,7 +24,9 @@ import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
+import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
+import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateMachine;
@@ -233,6 +235,13 @@ final class MixedClusterApplyTest {
         Command ambiguousGrant = grantPermissionCommand(Permission.WRITE, "a", "b3");
 
         assertTrue(compatibility.findIncompatibility(ambiguousGrant, Caller.ANONYMOUS).isPresent());
+        var forwarded =
+                new Entry(
+                        0,
+                        0,
+                        EntryType.NORMAL,
+                        CommandCodec.encode(1, ambiguousGrant, Caller.ANONYMOUS));
+        assertTrue(ProposalValidator.rejectionReason(forwarded, state).isPresent());
         assertStopsWithoutApplying("revoke the permission", () -> apply(ambiguousGrant));
     }
 

@@ -79,6 +79,11 @@ final class PoisonEntryIT {
             errorsByCommand.put(
                     memberAdd(id, List.of("http://a:1"), true), EtcdError.RESERVED_MEMBER_ID);
         }
+        errorsByCommand.put(
+                new Command.MemberAttributes(9, LONG_NAME, List.of()), EtcdError.REQUEST_TOO_LARGE);
+        errorsByCommand.put(
+                new Command.MemberAttributes(9, "a", Collections.nCopies(1 << 14, "")),
+                EtcdError.REQUEST_TOO_LARGE);
         errorsByCommand.put(new AuthCommand.RoleAdd(LONG_NAME), EtcdError.NAME_TOO_LONG);
         errorsByCommand.put(new AuthCommand.UserAdd(LONG_NAME, "", true), EtcdError.NAME_TOO_LONG);
         errorsByCommand.put(TestMember.putCommand("", "v"), EtcdError.KEY_NOT_PROVIDED);

@@ -43,7 +43,7 @@ final class Candidate implements RoleHandler {
             }
             case HEARTBEAT -> {
                 raft.becomeFollower(m.term(), m.from());
-                Follower.handleHeartbeat(raft, m);
+                raft.roleHandler.step(m);
             }
             case SNAP -> {
                 raft.becomeFollower(m.term(), m.from());

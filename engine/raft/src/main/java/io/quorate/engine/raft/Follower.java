@@ -13,6 +13,12 @@ import java.util.List;
 final class Follower implements RoleHandler {
     private final Raft raft;
 
+    /**
+     * The number of ticks in which a heartbeat had a commit index beyond the log, since the last
+     * valid heartbeat.
+     */
+    private int invalidHeartbeatTicks;
+
     Follower(Raft raft) {
         this.raft = raft;
     }
@@ -35,10 +41,7 @@ final class Follower implements RoleHandler {
                 recordLeaderContact(m);
                 handleAppend(raft, m);
             }
-            case HEARTBEAT -> {
-                recordLeaderContact(m);
-                handleHeartbeat(raft, m);
-            }
+            case HEARTBEAT -> handleHeartbeat(m);
             case SNAP -> {
                 recordLeaderContact(m);
                 handleSnapshot(raft, m);
@@ -112,7 +115,25 @@ final class Follower implements RoleHandler {
         raft.send(MessageFactory.appendAccepted(append.from(), raft.id, raft.term, matchIndex));
     }
 
-    static void handleHeartbeat(Raft raft, Message m) {
+    /**
+     * Handles a heartbeat. A commit index beyond the log means that this member has lost entries
+     * that it acknowledged, and must stop. The leader then repeats it in every heartbeat, so it is
+     * ignored until it has persisted for an election timeout, and a stray message does no harm.
+     */
+    private void handleHeartbeat(Message m) {
+        boolean isNewTick = raft.electionElapsed > 0;
+        recordLeaderContact(m);
+        if (m.commit() <= raft.log.lastIndex()) {
+            invalidHeartbeatTicks = 0;
+        } else if (invalidHeartbeatTicks < raft.config.electionTicks()) {
+            if (invalidHeartbeatTicks == 0) {
+                raft.logger.warn(
+                        "%x ignored a heartbeat from %x whose commit index %d is beyond the log",
+                        raft.id, m.from(), m.commit());
+            }
+            if (isNewTick || invalidHeartbeatTicks == 0) invalidHeartbeatTicks++;
+            return;
+        }
         raft.log.commitTo(m.commit());
         raft.send(MessageFactory.heartbeatResponse(m.from(), raft.id, raft.term, m.context()));
     }

@@ -22,6 +22,9 @@ import java.util.Map;
 final class Leader implements RoleHandler {
     private static final byte[] NO_DATA = new byte[0];
 
+    /** Further read requests from the network are dropped; their senders retry. */
+    static final int MAX_PENDING_READS = 4096;
+
     private final Raft raft;
     private final RaftLogView log;
     private final FormattingLogger logger;
@@ -528,6 +531,9 @@ final class Leader implements RoleHandler {
     // ---- ReadIndex (dissertation §6.4)
 
     private void readIndex(Message m) {
+        if (m.from() != Raft.NONE && pendingReads.size() + readOnly.size() >= MAX_PENDING_READS) {
+            return;
+        }
         // A new leader has all committed entries, but knows the commit index only once it has
         // committed an entry of its own term. This includes a single voter, whose stored commit
         // index may be older than what it acknowledged.

@@ -28,6 +28,11 @@ public final class PeerMessageValidator {
      */
     private static final int MAX_MEMBERS = 1024;
 
+    /**
+     * Limits the contexts that responses echo. Those of etcd and of this server have a few bytes.
+     */
+    private static final int MAX_CONTEXT_BYTES = 256;
+
     private PeerMessageValidator() {}
 
     /**
@@ -56,13 +61,21 @@ public final class PeerMessageValidator {
                 inRange(m.term() | m.logTerm() | m.index() | m.commit() | m.rejectHint()),
                 m,
                 "has a term or index out of range");
+        require(m.context().length <= MAX_CONTEXT_BYTES, m, "has an oversized context");
+        require(hasSnapshotBody || m.snapshot() == null, m, "has snapshot metadata");
         switch (type) {
             case PROP -> require(!m.entries().isEmpty(), m, "has no entries");
-            case READ_INDEX -> require(m.entries().size() == 1, m, "needs exactly one entry");
+            case READ_INDEX, READ_INDEX_RESP -> {
+                require(m.entries().size() == 1, m, "needs exactly one entry");
+                require(
+                        Entry.dataBytes(m.entries()) <= MAX_CONTEXT_BYTES,
+                        m,
+                        "has an oversized context");
+            }
             case APP -> checkEntries(m);
-            case SNAP -> checkSnapshot(m);
-            default -> {}
+            default -> require(m.entries().isEmpty(), m, "has entries");
         }
+        if (hasSnapshotBody) checkSnapshot(m);
     }
 
     /**

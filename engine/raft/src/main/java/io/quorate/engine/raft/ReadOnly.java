@@ -37,6 +37,10 @@ final class ReadOnly {
     private final Map<Long, Long> acknowledgedByMember = new HashMap<>();
     private long confirmedCount;
 
+    int size() {
+        return pendingReads.size();
+    }
+
     void add(Message request, long commitIndex) {
         pendingReads.add(new PendingRead(request, commitIndex));
     }

@@ -116,4 +116,50 @@ class PeerMessageValidatorTest {
         Entry lastEntry = leader.storage.entries(3, 4, RaftLogView.NO_LIMIT).getFirst();
         assertEquals(EntryType.NORMAL, lastEntry.type());
     }
+
+    @Test
+    void rejectsPayloadsThatTheTypeDoesNotUse() {
+        List<Entry> large = List.of(new Entry(0, 0, EntryType.NORMAL, new byte[257]));
+        assertRejected("oversized", MessageFactory.heartbeat(1, 2, 1, 0, new byte[257]), false);
+        assertRejected("oversized", MessageFactory.readIndex(1, 2, 1, large), false);
+        assertRejected(
+                "has entries",
+                MessageFactory.heartbeat(1, 2, 1, 0, NO_DATA).withEntries(large),
+                false);
+    }
+
+    @Test
+    void commitIndexBeyondTheLogStopsAFollowerOnlyIfItPersists() throws Exception {
+        var group = new TestGroup(3);
+        long term = group.elect(1).term();
+        TestGroup.Member follower = group.get(2);
+        long commit = follower.commit();
+        Message invalid = MessageFactory.heartbeat(2, 1, term, commit + 1, NO_DATA);
+        for (int tick = 0; tick < 3 * TestGroup.ELECTION_TICKS; tick++) {
+            follower.tick(1);
+            for (int i = 0; i < 3 * TestGroup.ELECTION_TICKS; i++) follower.node.step(invalid);
+            follower.node.step(MessageFactory.heartbeat(2, 1, term, commit, NO_DATA));
+        }
+        assertEquals(commit, follower.commit());
+
+        for (int tick = 0; tick < TestGroup.ELECTION_TICKS; tick++) {
+            follower.node.step(invalid);
+            follower.tick(1);
+        }
+        var e = assertThrows(IllegalStateException.class, () -> follower.node.step(invalid));
+        assertTrue(
+                e.getMessage().contains("lacks entries that it had acknowledged"), e::getMessage);
+    }
+
+    @Test
+    void leaderLimitsPendingReadsFromTheNetwork() throws Exception {
+        var group = new TestGroup(3);
+        TestGroup.Member leader = group.elect(1);
+        List<Entry> context = List.of(new Entry(0, 0, EntryType.NORMAL, NO_DATA));
+        for (int i = 0; i < Leader.MAX_PENDING_READS + 10; i++) {
+            leader.node.step(MessageFactory.readIndex(1, 2, 0, context));
+        }
+        group.stabilize();
+        assertEquals(Leader.MAX_PENDING_READS, group.get(2).reads.size());
+    }
 }

@@ -52,18 +52,31 @@ public final class EtcdCompatibility {
      */
     public Command effectiveCommand(Command command, Caller caller, boolean hasWaiter) {
         if (!state.protocol().isEtcdCompatible()) return command;
+        Optional<String> unsupported = findUnsupported(command, caller);
+        if (unsupported.isPresent()) throw new UnsupportedEntryException(unsupported.get());
         long minTtl = state.protocol().etcdSettings().minLeaseTtl();
         return switch (command) {
             case Command.LeaseGrant(long id, long ttl) when ttl < minTtl ->
                     new Command.LeaseGrant(id, minTtl);
             case Command.Txn txn when hasProposerOnlyReads(txn) ->
                     hasWaiter && canRead(txn, caller) ? txn : withoutReads(txn);
+            default -> command;
+        };
+    }
+
+    /**
+     * Returns why this member would stop instead of applying a command in the current state, or
+     * empty if it would apply it. Thread-safe.
+     */
+    public Optional<String> findUnsupported(Command command, Caller caller) {
+        if (!state.protocol().isEtcdCompatible()) return Optional.empty();
+        return switch (command) {
             case Command.ClusterVersion(String version, var _)
                     when EtcdReleaseLine.of(version) == EtcdReleaseLine.LATER ->
-                    throw new UnsupportedEntryException("the cluster version " + version);
+                    Optional.of("the cluster version " + version);
             case AuthCommand.RoleGrantPermission grant when isAmbiguousGrant(grant, caller) ->
-                    throw new UnsupportedEntryException(AMBIGUOUS_GRANT_REASON);
-            default -> command;
+                    Optional.of(AMBIGUOUS_GRANT_REASON);
+            default -> Optional.empty();
         };
     }
 
@@ -132,7 +145,11 @@ public final class EtcdCompatibility {
 
     private boolean hasProposerOnlyReads(Command.Txn txn) {
         return state.etcdReleaseLine().readsOnProposerOnly()
-                && !(readOps(txn.success()).isEmpty() && readOps(txn.failure()).isEmpty());
+                && (hasReadOp(txn.success()) || hasReadOp(txn.failure()));
+    }
+
+    private static boolean hasReadOp(List<Command.Op> ops) {
+        return ops.stream().anyMatch(op -> op instanceof Command.RangeOp);
     }
 
     private boolean canRead(Command.Txn txn, Caller caller) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -175,9 +176,9 @@ public final class StateMachine implements AutoCloseable {
         }
     }
 
-    /** Loads the v2 store from a view. Takes about one second per million nodes. */
-    public static V2Store loadV2Store(ReadView view) {
-        return new PersistentV2Store(view).store();
+    /** Returns the memory budget of this member. */
+    public MemoryBudget memoryBudget() {
+        return options.memory();
     }
 
     /** Returns the cluster protocol, which selects the rules by which commands are applied. */
@@ -249,7 +250,9 @@ public final class StateMachine implements AutoCloseable {
      * never affects the outcome of the command.
      *
      * @param inlineBytes the memory for the key-values in the result; the others are deferred (see
-     *     {@link #openReader}). 0 if no caller needs them or the counts of ranges
+     *     {@link #openReader}). 0 if no caller needs the result. The results of a transaction are
+     *     then only those of its nested transactions at all levels, in pre-order and without
+     *     content
      */
     public Result apply(Command command, Caller caller, LogPosition position, long inlineBytes) {
         try {

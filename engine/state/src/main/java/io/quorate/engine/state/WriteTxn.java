@@ -34,6 +34,7 @@ import io.quorate.spi.storage.WriteBatch;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 
@@ -48,6 +49,10 @@ import java.util.Objects;
  */
 final class WriteTxn {
     private static final RangeResult NOT_REQUESTED = new RangeResult(0, List.of(), false, 0);
+    private static final Result.OpResult NESTED_SUCCESS =
+            new Result.TxnOpResult(new Result.Txn(0, true, List.of()));
+    private static final Result.OpResult NESTED_FAILURE =
+            new Result.TxnOpResult(new Result.Txn(0, false, List.of()));
 
     /** The heap size of a change without its record: batch operation, cache slot, watch event. */
     private static final int CHANGE_OVERHEAD_BYTES = 256;
@@ -153,8 +158,12 @@ final class WriteTxn {
             ReadTxn readTxn = newReadTxn(records);
             TxnPlan plan = TxnPlan.choose(readTxn, txn);
             plan.check(readTxn, leases::exists);
-            List<Result.OpResult> results = execute(plan, records, budget);
-            Result.Txn result = new Result.Txn(newRevision(), plan.succeeded(), results);
+            Iterator<Boolean> outcomes = plan.outcomes().iterator();
+            boolean succeeded = outcomes.next();
+            List<Result.OpResult> results =
+                    execute(txn.branch(succeeded), outcomes, records, budget);
+            if (budget.skipsReads()) results = nestedOutcomes(plan);
+            Result.Txn result = new Result.Txn(newRevision(), succeeded, results);
             endCommand();
             return result;
         }
@@ -268,11 +277,15 @@ final class WriteTxn {
                 records);
     }
 
-    private List<Result.OpResult> execute(TxnPlan plan, RecordReader records, InlineBudget budget) {
-        List<Result.OpResult> results = new ArrayList<>(plan.ops().size());
-        int nestedIndex = 0;
-        for (Command.Op op : plan.ops()) {
-            results.add(
+    /** Executes operations. Returns no results if no caller needs them. */
+    private List<Result.OpResult> execute(
+            List<Command.Op> ops,
+            Iterator<Boolean> outcomes,
+            RecordReader records,
+            InlineBudget budget) {
+        List<Result.OpResult> results = new ArrayList<>();
+        for (Command.Op op : ops) {
+            Result.OpResult result =
                     switch (op) {
                         case Command.RangeOp(RangeQuery query) ->
                                 new Result.RangeOpResult(newReadTxn(records).range(query, budget));
@@ -280,17 +293,32 @@ final class WriteTxn {
                                 new Result.PutOpResult(put(put, records, budget));
                         case Command.DeleteRangeOp(Command.DeleteRange delete) ->
                                 new Result.DeleteRangeOpResult(delete(delete, records, budget));
-                        case Command.TxnOp ignored ->
-                                executeNested(plan.nested().get(nestedIndex++), records, budget);
+                        case Command.TxnOp(Command.Txn nested) ->
+                                executeNested(nested, outcomes, records, budget);
                         case Command.EmptyOp ignored -> throw TxnPlan.emptyOpException();
-                    });
+                    };
+            if (!budget.skipsReads()) results.add(result);
         }
         return results;
     }
 
-    private Result.OpResult executeNested(TxnPlan plan, RecordReader records, InlineBudget budget) {
+    private Result.OpResult executeNested(
+            Command.Txn txn,
+            Iterator<Boolean> outcomes,
+            RecordReader records,
+            InlineBudget budget) {
+        boolean succeeded = outcomes.next();
         return new Result.TxnOpResult(
-                new Result.Txn(0, plan.succeeded(), execute(plan, records, budget)));
+                new Result.Txn(
+                        0, succeeded, execute(txn.branch(succeeded), outcomes, records, budget)));
+    }
+
+    private static List<Result.OpResult> nestedOutcomes(TxnPlan plan) {
+        if (plan.outcomes().size() == 1) return List.of();
+        return plan.outcomes().stream()
+                .skip(1)
+                .map(succeeded -> succeeded ? NESTED_SUCCESS : NESTED_FAILURE)
+                .toList();
     }
 
     private Result.Put put(Command.Put put, RecordReader records, InlineBudget budget) {

@@ -27,6 +27,11 @@ public final class V2StoreLoader {
     private long eventBytes;
     private long lastIndex;
 
+    /** Returns the heap size of the nodes and events that have been added, in bytes. */
+    public long memoryBytes() {
+        return nodes.memoryBytes() + eventBytes;
+    }
+
     /** Adds a stored record. */
     public void add(V2RecordSink.Table table, byte[] key, byte[] record) {
         switch (table) {

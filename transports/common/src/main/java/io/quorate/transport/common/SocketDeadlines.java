@@ -51,7 +51,7 @@ public final class SocketDeadlines implements AutoCloseable {
         }
     }
 
-    private static void closeQuietly(Closeable target) {
+    static void closeQuietly(Closeable target) {
         try {
             target.close();
         } catch (IOException e) {

@@ -217,14 +217,14 @@ final class InboundHttpConnection implements Runnable {
     }
 
     private boolean serveMessage(long from, HttpBodyInputStream body) throws IOException {
-        try (var reservation = context.receiveLimit().newReservation()) {
+        try (var reservation = context.receiveLimit().newReservation(connection)) {
             context.deliver(from, RaftMessageFraming.readToEnd(body, reservation));
         }
         return respondNoContent();
     }
 
     private boolean serveSnapshot(long from, HttpBodyInputStream body) throws IOException {
-        try (var reservation = context.receiveLimit().newReservation()) {
+        try (var reservation = context.receiveLimit().newReservation(connection)) {
             return serveSnapshot(
                     from, RaftMessageFraming.read(new DataInputStream(body), reservation), body);
         }

@@ -1,11 +1,12 @@
 package io.quorate.transport.rafthttp;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 
 import io.quorate.transport.common.ReceiveLimit;
 
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -100,12 +101,13 @@ final class RaftMessageFraming {
     /** Reads a message that extends to the end of a body. */
     static byte[] readToEnd(InputStream body, ReceiveLimit.Reservation reservation)
             throws IOException {
-        var message = new ByteArrayOutputStream();
+        // A growing buffer would need three times the size of the message.
+        ByteString message = ByteString.EMPTY;
         while (true) {
             byte[] chunk = body.readNBytes(CHUNK_BYTES);
             if (chunk.length == 0) return message.toByteArray();
             reservation.add(chunk.length);
-            message.writeBytes(chunk);
+            message = message.concat(UnsafeByteOperations.unsafeWrap(chunk));
         }
     }
 }

@@ -90,7 +90,7 @@ final class StreamReader implements Runnable {
         if (response.status() != HTTP_OK) return;
         consecutiveFailures = 0;
         lastError = "";
-        try (var reservation = context.receiveLimit().newReservation()) {
+        try (var reservation = context.receiveLimit().newReservation(connection)) {
             StreamType.Decoder decoder =
                     streamType.decoder(body, peer.memberId(), context.localMemberId(), reservation);
             while (true) context.deliver(peer.memberId(), decoder.next());

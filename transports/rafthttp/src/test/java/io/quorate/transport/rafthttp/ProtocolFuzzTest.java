@@ -63,7 +63,8 @@ class ProtocolFuzzTest {
                                 in,
                                 1,
                                 2,
-                                new ReceiveLimit(512 << 20, Duration.ZERO).newReservation());
+                                new ReceiveLimit(512 << 20, Duration.ZERO)
+                                        .newReservation(() -> {}));
         while (in.available() > 0) RaftMessageFraming.summarize(decoder.next());
     }
 

@@ -395,6 +395,6 @@ final class ProtocolTest {
     }
 
     private static ReceiveLimit.Reservation reservation() {
-        return new ReceiveLimit(512 << 20, Duration.ZERO).newReservation();
+        return new ReceiveLimit(512 << 20, Duration.ZERO).newReservation(() -> {});
     }
 }

@@ -99,7 +99,8 @@ public record EtcdDataDirectory(
             V2SnapshotFiles.V2SnapshotFile snapshot, V2Membership membership) {
         try {
             V2StoreLoader loader = new V2StoreLoader();
-            V2StoreJsonReader.read(snapshot.storeJson().newInput(), loader, membership::loadNode);
+            V2StoreJsonReader.read(
+                    snapshot.storeJson().newInput(), loader, membership::loadNode, heapBytes -> {});
             return new V2Store(loader);
         } catch (IllegalArgumentException e) {
             throw new StorageException.CorruptionException(

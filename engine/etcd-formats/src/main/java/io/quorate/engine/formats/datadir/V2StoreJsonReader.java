@@ -15,19 +15,28 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 
 /** Parses the v2 store from the JSON in a snapshot, in which all nodes are nested in one object. */
 final class V2StoreJsonReader {
     /** Go's zero {@code time.Time}, which means that a node does not expire. */
     static final String GO_ZERO_TIME = "0001-01-01T00:00:00Z";
 
+    private static final int CLUSTER_NODE_OVERHEAD_BYTES = 128;
+
     private final JsonReader json;
     private final V2StoreLoader loader;
     private final BiConsumer<String, String> clusterNodeConsumer;
+    private final LongConsumer sizeCheck;
+    private long clusterNodeBytes;
 
     private V2StoreJsonReader(
-            JsonReader json, V2StoreLoader loader, BiConsumer<String, String> clusterNodeConsumer) {
+            JsonReader json,
+            V2StoreLoader loader,
+            BiConsumer<String, String> clusterNodeConsumer,
+            LongConsumer sizeCheck) {
         this.json = json;
+        this.sizeCheck = sizeCheck;
         this.loader = loader;
         this.clusterNodeConsumer = clusterNodeConsumer;
     }
@@ -37,16 +46,20 @@ final class V2StoreJsonReader {
      *
      * @param loader receives the client keys and the auth nodes
      * @param clusterNodeConsumer receives the path and value of every other non-directory node
+     * @param sizeCheck receives the heap size of all nodes so far
      * @throws IllegalArgumentException if the text is not a v2 store
      */
     static void read(
             InputStream text,
             V2StoreLoader loader,
-            BiConsumer<String, String> clusterNodeConsumer) {
+            BiConsumer<String, String> clusterNodeConsumer,
+            LongConsumer sizeCheck) {
         JsonReader json = new JsonReader(text);
         for (boolean more = json.beginObject(); more; more = json.moreFields()) {
             switch (json.name()) {
-                case "Root" -> new V2StoreJsonReader(json, loader, clusterNodeConsumer).readTree();
+                case "Root" ->
+                        new V2StoreJsonReader(json, loader, clusterNodeConsumer, sizeCheck)
+                                .readTree();
                 case "CurrentIndex" -> loader.setIndex(Long.parseLong(json.literal()));
                 default -> json.skip();
             }
@@ -88,6 +101,7 @@ final class V2StoreJsonReader {
                 if (!node.inChildren) node.moreFields = json.moreFields();
             } else {
                 emitNode(stack.pop());
+                sizeCheck.accept(loader.memoryBytes() + clusterNodeBytes);
                 if (!stack.isEmpty()) stack.peek().moreChildren = json.moreFields();
             }
         }
@@ -122,7 +136,10 @@ final class V2StoreJsonReader {
         String path = node.path;
         if (!path.startsWith(V2Store.KEYS_ROOT + "/")
                 && !(path + "/").startsWith(V2Store.AUTH_ROOT + "/")) {
-            if (!node.isDirectory) clusterNodeConsumer.accept(path, node.value);
+            if (node.isDirectory) return;
+            clusterNodeConsumer.accept(path, node.value);
+            clusterNodeBytes +=
+                    CLUSTER_NODE_OVERHEAD_BYTES + 2L * (path.length() + node.value.length());
         } else {
             loader.add(
                     path,

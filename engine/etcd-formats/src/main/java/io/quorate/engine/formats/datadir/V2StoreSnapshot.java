@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 
 /**
  * etcd's v2 store as it appears in the JSON of a Raft snapshot. The event history is neither read
@@ -38,13 +39,26 @@ public record V2StoreSnapshot(V2Store store, SortedMap<String, String> clusterNo
      * @throws IllegalArgumentException if the text is not a v2 store
      */
     public static V2StoreSnapshot parse(byte[] json) {
-        return parse(new ByteArrayInputStream(json));
+        return parse(json, heapBytes -> {});
+    }
+
+    /**
+     * Parses a snapshot's JSON like {@link #parse(byte[])}.
+     *
+     * @param sizeCheck receives the heap size of the result after each node; may throw to abort
+     */
+    public static V2StoreSnapshot parse(byte[] json, LongConsumer sizeCheck) {
+        return parse(new ByteArrayInputStream(json), sizeCheck);
     }
 
     static V2StoreSnapshot parse(InputStream json) {
+        return parse(json, heapBytes -> {});
+    }
+
+    private static V2StoreSnapshot parse(InputStream json, LongConsumer sizeCheck) {
         V2StoreLoader loader = new V2StoreLoader();
         SortedMap<String, String> clusterNodes = new TreeMap<>();
-        V2StoreJsonReader.read(json, loader, clusterNodes::put);
+        V2StoreJsonReader.read(json, loader, clusterNodes::put, sizeCheck);
         return new V2StoreSnapshot(new V2Store(loader), clusterNodes);
     }
 

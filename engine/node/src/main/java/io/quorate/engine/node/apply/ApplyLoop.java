@@ -112,7 +112,8 @@ public final class ApplyLoop implements EventLoop {
      * @param raftEventSink notified of applied entries
      * @param onFailure receives the error that terminates this loop
      * @param hasFailed whether the member has failed, after which nothing is applied
-     * @param diskMonitor notified if the final flush finds the disk full
+     * @param diskMonitor notified of the room for uncommitted changes, and if the final flush finds
+     *     the disk full
      */
     public ApplyLoop(
             StateMachine state,
@@ -209,6 +210,7 @@ public final class ApplyLoop implements EventLoop {
                     compactStep();
                 }
                 checkMemory.run();
+                diskMonitor.setStateBufferBytes(maxUncommittedBytes - state.uncommittedHeapBytes());
             }
             boolean isLastIteration = stopping || hasFailed.getAsBoolean();
             if (isLastIteration && !hasFailed.getAsBoolean()) {

@@ -22,6 +22,8 @@ import io.quorate.spi.storage.LogIdentity;
 
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +77,11 @@ public final class ApplyObserver {
                 recordPutBytes(put);
             }
             case Command.DeleteRange delete -> metrics.deletes.increment();
-            case Command.Txn txn -> updateMetrics(txn, (Result.Txn) result);
+            case Command.Txn txn -> {
+                List<Boolean> outcomes = new ArrayList<>();
+                addOutcomes((Result.Txn) result, outcomes);
+                updateMetrics(txn, outcomes.iterator());
+            }
             case Command.Compact compact -> {}
             case Command.LeaseGrant grant -> metrics.leases.recordGrant(grant.ttl());
             case Command.LeaseRevoke revoke -> metrics.leases.recordRevocation();
@@ -267,23 +273,30 @@ public final class ApplyObserver {
      * Counts the operations of the executed branch. A branch with exactly one operation does not
      * count as a transaction.
      */
-    private void updateMetrics(Command.Txn txn, Result.Txn result) {
-        List<Command.Op> branch = result.succeeded() ? txn.success() : txn.failure();
+    private void updateMetrics(Command.Txn txn, Iterator<Boolean> outcomes) {
+        List<Command.Op> branch = txn.branch(outcomes.next());
         if (branch.size() != 1) {
             metrics.txns.increment();
         }
-        for (int i = 0; i < branch.size(); i++) {
-            switch (branch.get(i)) {
+        for (Command.Op op : branch) {
+            switch (op) {
                 case Command.RangeOp range -> metrics.ranges.increment();
                 case Command.PutOp(Command.Put put) -> {
                     metrics.puts.increment();
                     recordPutBytes(put);
                 }
                 case Command.DeleteRangeOp delete -> metrics.deletes.increment();
-                case Command.TxnOp(Command.Txn inner) ->
-                        updateMetrics(inner, ((Result.TxnOpResult) result.results().get(i)).txn());
+                case Command.TxnOp(Command.Txn inner) -> updateMetrics(inner, outcomes);
                 case Command.EmptyOp empty -> {}
             }
+        }
+    }
+
+    /** Adds the outcomes of a transaction and its nested transactions, in pre-order. */
+    private static void addOutcomes(Result.Txn result, List<Boolean> outcomes) {
+        outcomes.add(result.succeeded());
+        for (Result.OpResult op : result.results()) {
+            if (op instanceof Result.TxnOpResult(var nested)) addOutcomes(nested, outcomes);
         }
     }
 

@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
@@ -16,6 +18,7 @@ import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.api.proto.LeaseCheckpointRequest;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.ParsedSize;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
@@ -38,6 +41,7 @@ import io.quorate.engine.v2store.V2Command;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -62,7 +66,22 @@ public final class CommandCodec {
      * deeper once it is wrapped in an entry, and etcd by default replicates 128 nested
      * transactions.
      */
-    private static final int MAX_MESSAGE_DEPTH = 512;
+    static final int MAX_MESSAGE_DEPTH = 512;
+
+    /** An entry whose parsed form would exceed its size by more than this is decoded lazily. */
+    private static final long MAX_EAGER_OVERHEAD_BYTES = 4 << 20;
+
+    /** An entry of this size cannot exceed that limit by much, so it needs no estimate. */
+    private static final int SMALL_ENTRY_BYTES = 16 << 10;
+
+    /** {@link ParsedSize} ignores deeper messages, so the worst case is assumed for them. */
+    private static final int MAX_ESTIMATED_DEPTH = 100;
+
+    private static final int MAX_OVERHEAD_PER_BYTE = 192;
+
+    private static final int HEADER_TAG =
+            LazyTxnDecoder.tag(InternalRaftRequest.HEADER_FIELD_NUMBER);
+    private static final int TXN_TAG = LazyTxnDecoder.tag(InternalRaftRequest.TXN_FIELD_NUMBER);
 
     /** The deepest nesting of transactions that {@link #decode} accepts. */
     public static final int MAX_TXN_DEPTH = (MAX_MESSAGE_DEPTH - 1) / 2;
@@ -260,10 +279,103 @@ public final class CommandCodec {
             throw new UnsupportedEntryException(
                     ClusterProtocol.unsupportedMessage(requiredProtocol(data)));
         }
+        if (parsedOverhead(data) > MAX_EAGER_OVERHEAD_BYTES) {
+            return decodeLazily(data, mixedCluster);
+        }
+        return toRequest(parse(InternalRaftRequest.parser(), data), mixedCluster);
+    }
+
+    /**
+     * Returns whether an entry can be decoded and validated in a heap of the given size. Only a
+     * transaction has a reason to consist of very many fields.
+     */
+    public static boolean fitsInMemory(byte[] data, long heapBytes) {
+        if (data.length <= SMALL_ENTRY_BYTES) return true;
+        long overhead = parsedOverhead(data);
+        if (overhead <= MAX_EAGER_OVERHEAD_BYTES) {
+            return LegacyV2EntryDecoder.fitsInMemory(data, MAX_EAGER_OVERHEAD_BYTES);
+        }
+        // The estimate is for a fully parsed request and its response, ten times what is needed.
+        return overhead <= heapBytes && hasOnlyTxn(data);
+    }
+
+    private static long parsedOverhead(byte[] data) {
+        if (data.length <= SMALL_ENTRY_BYTES) return 0;
+        var type = InternalRaftRequest.getDescriptor();
+        return LazyTxnDecoder.exceedsDepth(type, data, MAX_ESTIMATED_DEPTH)
+                ? (long) MAX_OVERHEAD_PER_BYTE * data.length
+                : ParsedSize.estimate(type, data) - data.length;
+    }
+
+    private static boolean hasOnlyTxn(byte[] data) {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(data);
+            int tag = in.readTag();
+            for (; tag == HEADER_TAG || tag == TXN_TAG; tag = in.readTag()) in.skipField(tag);
+            return tag == 0;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Decodes an entry without retaining its unknown fields or the elements of its transaction. */
+    static Request decodeLazily(byte[] data, boolean mixedCluster)
+            throws InvalidProtocolBufferException {
+        var txn = new LazyTxnDecoder(data);
+        var otherFields = new ByteArrayOutputStream();
+        InternalRaftRequest.Builder request = InternalRaftRequest.newBuilder();
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(data);
+            for (int start = 0; !in.isAtEnd(); start = in.getTotalBytesRead()) {
+                int tag = in.readTag();
+                int valueOffset = in.getTotalBytesRead();
+                LazyTxnDecoder.skipField(in, tag);
+                if (tag == TXN_TAG) {
+                    txn.add(valueOffset);
+                    request.setTxn(TxnRequest.getDefaultInstance());
+                } else if (isKnownField(tag)) {
+                    otherFields.write(data, start, in.getTotalBytesRead() - start);
+                } else {
+                    // One unknown field suffices to recognize the request of a later release.
+                    request.setUnknownFields(
+                            UnknownFieldSet.newBuilder()
+                                    .mergeVarintField(WireFormat.getTagFieldNumber(tag), 0)
+                                    .build());
+                }
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new AssertionError("reading from a byte array cannot fail", e);
+        }
+        request.mergeFrom(
+                parse(
+                        DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser()),
+                        otherFields.toByteArray()));
+        Request decoded = toRequest(request.build(), mixedCluster);
+        return decoded.command() instanceof Command.Txn
+                ? new Request(txn.build(), decoded.caller())
+                : decoded;
+    }
+
+    private static boolean isKnownField(int tag) {
+        var field =
+                InternalRaftRequest.getDescriptor()
+                        .findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+        return field != null && field.getLiteType().getWireType() == WireFormat.getTagWireType(tag);
+    }
+
+    private static InternalRaftRequest parse(Parser<InternalRaftRequest> parser, byte[] data)
+            throws InvalidProtocolBufferException {
         CodedInputStream in = CodedInputStream.newInstance(data);
         in.setRecursionLimit(MAX_MESSAGE_DEPTH);
-        InternalRaftRequest request = InternalRaftRequest.parser().parseFrom(in);
+        InternalRaftRequest request = parser.parseFrom(in);
         in.checkLastTagWas(0);
+        return request;
+    }
+
+    private static Request toRequest(InternalRaftRequest request, boolean mixedCluster)
+            throws InvalidProtocolBufferException {
         if (isReadOnly(request)) return Request.NO_OP;
         if (mixedCluster) AuthCommandCodec.requireHashedPassword(request);
         RequestHeader header = request.getHeader();
@@ -447,7 +559,7 @@ public final class CommandCodec {
         return request.build();
     }
 
-    private static Command.Op decode(RequestOp op) {
+    static Command.Op decode(RequestOp op) {
         return switch (op.getRequestCase()) {
             case REQUEST_RANGE -> new Command.RangeOp(decode(op.getRequestRange()));
             case REQUEST_PUT -> new Command.PutOp(decode(op.getRequestPut()));
@@ -475,7 +587,7 @@ public final class CommandCodec {
         return request.build();
     }
 
-    private static Command.Compare decode(io.quorate.api.proto.Compare compare) {
+    static Command.Compare decode(io.quorate.api.proto.Compare compare) {
         Command.Target target = byOrdinal(TARGETS, compare.getTargetValue());
         Command.CompareResult relation = byOrdinal(COMPARE_RESULTS, compare.getResultValue());
         if (target == null || relation == null) {

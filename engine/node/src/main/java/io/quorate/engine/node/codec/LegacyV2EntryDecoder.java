@@ -3,6 +3,7 @@ package io.quorate.engine.node.codec;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
+import io.quorate.api.proto.ParsedSize;
 import io.quorate.api.proto.datadir.V2Request;
 import io.quorate.api.proto.internal.Request;
 import io.quorate.engine.state.command.Command;
@@ -30,6 +31,9 @@ final class LegacyV2EntryDecoder {
     private static final Pattern ATTRIBUTES_PATH =
             Pattern.compile("/0/members/([0-9a-f]{1,16})/attributes");
 
+    /** The heap that one byte of a JSON array of short strings can occupy once it is parsed. */
+    private static final int JSON_INFLATION = 16;
+
     private LegacyV2EntryDecoder() {}
 
     /**
@@ -49,6 +53,24 @@ final class LegacyV2EntryDecoder {
                         ? CommandCodec.Request.NO_OP
                         : new CommandCodec.Request(
                                 toCommand(sanitizeUtf8(request)), Caller.PREAUTHORIZED));
+    }
+
+    /** Returns whether {@link #decode} needs at most this much heap besides copies of the data. */
+    static boolean fitsInMemory(byte[] data, long maxOverheadBytes) {
+        if (data.length == 0 || data[0] != ID_TAG) return true;
+        if (ParsedSize.estimate(V2Request.getDescriptor(), data) - data.length > maxOverheadBytes) {
+            return false;
+        }
+        try {
+            // Only the values of cluster metadata are parsed further.
+            return (long) data.length * JSON_INFLATION <= maxOverheadBytes
+                    || !V2Request.parseFrom(data)
+                            .getPath()
+                            .startsWith(ByteString.copyFromUtf8("/0/"));
+        } catch (InvalidProtocolBufferException e) {
+            // Decoding fails at the same point.
+            return true;
+        }
     }
 
     private static Command toCommand(Request request) {

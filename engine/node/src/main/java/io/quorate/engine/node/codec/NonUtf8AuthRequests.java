@@ -1,9 +1,12 @@
 package io.quorate.engine.node.codec;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Empty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 
+import io.quorate.api.proto.ParsedSize;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.api.proto.internal.RequestHeader;
 import io.quorate.engine.state.auth.AuthState;
@@ -17,6 +20,9 @@ import io.quorate.engine.state.model.EtcdException;
  * root role must not be able to stop Quorate members by sending one.
  */
 final class NonUtf8AuthRequests {
+    /** Far above the overhead of an entry of etcd, which has at most three top-level fields. */
+    private static final long MAX_OVERHEAD_BYTES = 1 << 20;
+
     private NonUtf8AuthRequests() {}
 
     /**
@@ -25,6 +31,9 @@ final class NonUtf8AuthRequests {
      * @throws UnsupportedEntryException if the entry is a request that may change users or roles
      */
     static boolean isNoOp(byte[] data, AuthState auth) throws InvalidProtocolBufferException {
+        if (ParsedSize.estimate(Empty.getDescriptor(), data) - data.length > MAX_OVERHEAD_BYTES) {
+            return false;
+        }
         var request = UnknownFieldSet.parseFrom(data);
         if (request.asMap().keySet().stream().noneMatch(NonUtf8AuthRequests::isUserOrRoleField)) {
             return false;
@@ -49,7 +58,9 @@ final class NonUtf8AuthRequests {
     private static Caller parseCaller(UnknownFieldSet request)
             throws InvalidProtocolBufferException {
         var field = request.getField(InternalRaftRequest.HEADER_FIELD_NUMBER);
-        var header = RequestHeader.parseFrom(ByteString.copyFrom(field.getLengthDelimitedList()));
+        var header =
+                DiscardUnknownFieldsParser.wrap(RequestHeader.parser())
+                        .parseFrom(ByteString.copyFrom(field.getLengthDelimitedList()));
         return new Caller(header.getUsername(), header.getAuthRevision());
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.codec;
 
 import static com.google.protobuf.CodedOutputStream.computeByteArraySizeNoTag;
+import static com.google.protobuf.CodedOutputStream.computeMessageSizeNoTag;
 import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
 
 import com.google.protobuf.CodedInputStream;
@@ -63,6 +64,17 @@ public final class RaftMessageCodec {
     private static final EntryType[] ENTRY_TYPES = EntryType.values();
     private static final byte[] EMPTY = {};
 
+    /**
+     * The most entries in a message. An append of 1 MiB, the limit of both etcd and this server,
+     * has fewer.
+     */
+    private static final int MAX_ENTRIES = 1 << 18;
+
+    /** The heap size of a decoded message, and of an entry in it, without their data. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 160;
+
+    private static final int ENTRY_OVERHEAD_BYTES = 72;
+
     private RaftMessageCodec() {}
 
     /** Encodes a message without extensions. */
@@ -73,13 +85,14 @@ public final class RaftMessageCodec {
     /** Encodes a message with its extensions. */
     public static byte[] encode(Envelope envelope) {
         Message message = envelope.message();
-        byte[] snapshot =
+        var snapshot =
                 message.snapshot() == null
-                        ? EMPTY
-                        : SnapshotMetadataCodec.encode(message.snapshot());
+                        ? null
+                        : SnapshotMetadataCodec.toProto(message.snapshot());
+        int snapshotBytes = snapshot == null ? 0 : 1 + computeMessageSizeNoTag(snapshot);
         long size =
                 encodedSize(message)
-                        + encodedSize(snapshot)
+                        + snapshotBytes
                         + versionSize(envelope.version())
                         + versionSize(envelope.requestedVersion());
         byte[] bytes = new byte[Math.toIntExact(size)];
@@ -100,7 +113,9 @@ public final class RaftMessageCodec {
                 writeField(out, ENTRY_DATA, entry.data());
             }
             writeField(out, COMMIT, message.commit());
-            writeField(out, SNAPSHOT, snapshot);
+            if (snapshot != null) {
+                out.writeMessage(WireFormat.getTagFieldNumber(SNAPSHOT), snapshot);
+            }
             writeField(out, REJECT, message.reject() ? 1 : 0);
             writeField(out, REJECT_HINT, message.rejectHint());
             writeField(out, CONTEXT, message.context());
@@ -196,6 +211,24 @@ public final class RaftMessageCodec {
         }
     }
 
+    /**
+     * Returns the heap that {@link #decode} needs besides a copy of the data, without decoding. An
+     * entry of two bytes becomes an object, so the size of the message is no guide.
+     */
+    public static long decodedOverhead(byte[] bytes) {
+        long overhead = MESSAGE_OVERHEAD_BYTES;
+        CodedInputStream in = CodedInputStream.newInstance(bytes);
+        try {
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                if (tag == ENTRY) overhead += ENTRY_OVERHEAD_BYTES;
+                in.skipField(tag);
+            }
+        } catch (IOException e) {
+            // Decoding fails no later than at this point.
+        }
+        return overhead;
+    }
+
     private static Envelope readMessage(CodedInputStream in) throws IOException {
         MessageType type = null;
         boolean restricted = false;
@@ -230,9 +263,14 @@ public final class RaftMessageCodec {
                 case TERM -> term = in.readUInt64();
                 case LOG_TERM -> logTerm = in.readUInt64();
                 case INDEX -> index = in.readUInt64();
-                case ENTRY -> entries.add(readEntry(in));
+                case ENTRY -> {
+                    if (entries.size() == MAX_ENTRIES) {
+                        throw new IllegalArgumentException("message has too many entries");
+                    }
+                    entries.add(readEntry(in));
+                }
                 case COMMIT -> commit = in.readUInt64();
-                case SNAPSHOT -> snapshot = SnapshotMetadataCodec.decode(in.readByteArray());
+                case SNAPSHOT -> snapshot = SnapshotMetadataCodec.read(in);
                 case REJECT -> reject = in.readBool();
                 case REJECT_HINT -> rejectHint = in.readUInt64();
                 case CONTEXT -> context = in.readByteArray();

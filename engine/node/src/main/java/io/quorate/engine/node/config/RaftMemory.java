@@ -15,6 +15,7 @@ import java.util.List;
  * @param waitingProposalBytes the limit on proposals that wait for one of these two pools
  * @param logBuffer the entries that were received or proposed, and are not durable yet. It has room
  *     for the writes in flight on four members
+ * @param controlMessages the other messages from peers that the Raft loop has not processed yet
  * @param reads the pending read barriers and lease queries
  * @param renewals the pending lease renewals
  * @param inflightBytes the limit on unacknowledged entries per follower
@@ -26,6 +27,7 @@ public record RaftMemory(
         MemoryPool priorityProposals,
         long waitingProposalBytes,
         MemoryPool logBuffer,
+        MemoryPool controlMessages,
         MemoryPool reads,
         MemoryPool renewals,
         long inflightBytes,
@@ -47,6 +49,7 @@ public record RaftMemory(
                 // A waiting proposal is a request body, which its transport has already reserved.
                 config.memory().requests().capacityBytes(),
                 share.partition(4 * Math.max(eighth, config.maxRequestBytes())),
+                share.partition(Math.max(eighth, MIN_WINDOW_BYTES)),
                 share.partition(eighth),
                 share.partition(2 * eighth),
                 Math.max(eighth, MIN_WINDOW_BYTES),

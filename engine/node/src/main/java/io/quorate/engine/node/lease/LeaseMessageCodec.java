@@ -29,7 +29,17 @@ final class LeaseMessageCodec {
     /** Maximum number of leases per batch, which makes a request of 32 KiB. */
     static final int MAX_BATCH_SIZE = 4096;
 
+    /** A request for one lease has 20 bytes. The limit bounds the parsed form of unknown fields. */
+    private static final int MAX_REQUEST_BYTES = 1 << 10;
+
     private LeaseMessageCodec() {}
+
+    private static byte[] requireSmall(byte[] request) {
+        if (request.length > MAX_REQUEST_BYTES) {
+            throw new IllegalArgumentException("request body too large");
+        }
+        return request;
+    }
 
     /**
      * Encodes a body of {@code POST /leases/batch}, which etcd does not have: 64-bit big-endian
@@ -80,7 +90,7 @@ final class LeaseMessageCodec {
      */
     static long decodeRenewRequest(byte[] request) {
         try {
-            return LeaseKeepAliveRequest.parseFrom(request).getID();
+            return LeaseKeepAliveRequest.parseFrom(requireSmall(request)).getID();
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("error unmarshalling request", e);
         }
@@ -116,14 +126,18 @@ final class LeaseMessageCodec {
      */
     static TimeToLiveRequest decodeTimeToLiveRequest(byte[] request) {
         try {
-            var parsed = LeaseInternalRequest.parseFrom(request).getLeaseTimeToLiveRequest();
+            var parsed =
+                    LeaseInternalRequest.parseFrom(requireSmall(request))
+                            .getLeaseTimeToLiveRequest();
             return new TimeToLiveRequest(parsed.getID(), parsed.getKeys());
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("error unmarshalling request", e);
         }
     }
 
-    static byte[] encodeTimeToLiveResponse(LeaseTimeToLive timeToLive, List<byte[]> keys) {
+    /** Encodes one response at a time, because its keys can take megabytes. */
+    static synchronized byte[] encodeTimeToLiveResponse(
+            LeaseTimeToLive timeToLive, List<byte[]> keys) {
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder()
                         .setHeader(ResponseHeader.getDefaultInstance())

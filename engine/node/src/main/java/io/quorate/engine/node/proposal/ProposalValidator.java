@@ -8,6 +8,7 @@ import io.quorate.engine.node.codec.EntryDecoder;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
@@ -31,7 +32,7 @@ import java.util.Optional;
  * <p>A proposal enters Raft in two places, and both call this class: {@link Proposer} for all APIs
  * and background tasks of this member, and {@code PeerManager} for proposals that other members
  * forward. The rules do not depend on a member's flags, so a leader accepts whatever its followers
- * accept.
+ * accept, provided that it has the memory to decode it.
  *
  * <p>The rules are not evaluated again when an entry is applied. Some members may have stored the
  * effect of an entry that an earlier release accepted, so the others must apply it too.
@@ -45,6 +46,9 @@ public final class ProposalValidator {
 
     /** The total length of a member's peer URLs. It keeps the member list a small response. */
     private static final int MAX_PEER_URLS_CHARS = 4 << 10;
+
+    /** Has room for the longest valid member, even if JSON escapes each of its characters. */
+    private static final int MAX_MEMBERSHIP_CHANGE_BYTES = 128 << 10;
 
     private ProposalValidator() {}
 
@@ -67,7 +71,10 @@ public final class ProposalValidator {
                     throw EtcdError.RESERVED_MEMBER_ID.exception();
                 }
                 checkPeerUrls(member.peerUrls());
+                checkAttributes(member.name(), member.clientUrls());
             }
+            case Command.MemberAttributes attributes ->
+                    checkAttributes(attributes.name(), attributes.clientUrls());
             case Command.MemberUpdate update -> checkPeerUrls(update.peerUrls());
             case Command.ClusterVersion(String version, var _) ->
                     RequestValidator.checkVersion(version);
@@ -83,7 +90,6 @@ public final class ProposalValidator {
                     Command.LeaseCheckpoint _,
                     Command.MemberRemove _,
                     Command.MemberPromote _,
-                    Command.MemberAttributes _,
                     Command.RaiseAlarm _,
                     Command.ClearAlarm _ -> {}
         }
@@ -95,12 +101,24 @@ public final class ProposalValidator {
      * @return the reason to drop it; empty if it is valid
      */
     public static Optional<String> rejectionReason(Entry entry, StateMachine state) {
+        boolean fitsInMemory =
+                entry.type() == EntryType.NORMAL
+                        ? CommandCodec.fitsInMemory(entry.data(), state.memoryBudget().heapBytes())
+                        : entry.data().length <= MAX_MEMBERSHIP_CHANGE_BYTES;
+        if (!fitsInMemory) {
+            return Optional.of(
+                    "the request has too many fields for this member's memory; split it");
+        }
         try {
             if (entry.type() != EntryType.NORMAL) {
                 validate(MembershipChangeCodec.decode(entry));
             } else if (entry.data().length > 0) {
                 CommandCodec.Request request = EntryDecoder.parse(entry.data(), state);
-                if (request.hasEffect()) validate(request.requireCommand());
+                if (request.hasEffect()) {
+                    validate(request.requireCommand());
+                    return new EtcdCompatibility(state)
+                            .findUnsupported(request.requireCommand(), request.caller());
+                }
             }
             return Optional.empty();
         } catch (InvalidProtocolBufferException
@@ -179,6 +197,12 @@ public final class ProposalValidator {
             RequestValidator.parsePeerUrls(urls);
         } catch (InvalidValueException e) {
             throw EtcdError.BAD_MEMBER_URLS.exception();
+        }
+    }
+
+    private static void checkAttributes(String name, List<String> clientUrls) {
+        if (!Member.areValidAttributes(name, clientUrls)) {
+            throw EtcdError.REQUEST_TOO_LARGE.exception();
         }
     }
 

@@ -28,6 +28,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.v2store.V2Command;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -164,6 +165,7 @@ public final class Proposer {
             return CompletableFuture.failedFuture(e);
         }
         if (!diskMonitor.admits(command)
+                || (term == ANY_TERM && wouldWaitForDiskSpace(command))
                 || !StateMemoryLimit.admitsUnderAlarms(
                         command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
@@ -188,6 +190,12 @@ public final class Proposer {
                         term,
                         idempotent,
                         EtcdCompatibility.needsNativeMode(command));
+    }
+
+    private boolean wouldWaitForDiskSpace(Command command) {
+        OptionalLong bufferBytes = diskMonitor.stateBufferBytes();
+        return bufferBytes.isPresent()
+                && !DeletionLimit.admits(command, state, bufferBytes.getAsLong());
     }
 
     /** Returns false for the commands that make up the bulk of the write load. */

@@ -20,6 +20,9 @@ import java.util.function.Predicate;
  */
 public final class ForwardedProposalBuffer {
 
+    /** What a smaller entry is charged, which covers the objects of the entry and its message. */
+    private static final int MIN_ENTRY_BYTES = 256;
+
     private record BufferedProposal(Message message, long bytes, long expiryTick) {}
 
     private final Deque<BufferedProposal> proposals = new ArrayDeque<>();
@@ -39,7 +42,10 @@ public final class ForwardedProposalBuffer {
 
     /** Buffers a dropped proposal, or discards it if the buffer is full. */
     public void add(Message proposal) {
-        long size = Entry.dataBytes(proposal.entries());
+        long size = 0;
+        for (Entry entry : proposal.entries()) {
+            size += Math.max(entry.data().length, MIN_ENTRY_BYTES);
+        }
         if (bytes + size > maxBytes) return;
         proposals.add(new BufferedProposal(proposal, size, ticks + maxAgeTicks));
         bytes += size;

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.raft;
 
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.raft.protocol.Message;
 
 import java.time.Duration;
@@ -12,11 +13,13 @@ import java.util.List;
  *
  * <p>While the log buffer is full, the transport's thread waits. That also delays heartbeats, so
  * the wait is short. After it, appends and forwarded proposals are dropped until there is room. The
- * leader resends a dropped append; the client of a dropped proposal times out.
+ * leader resends a dropped append; the client of a dropped proposal times out. Other messages have
+ * their own pool, which is full only if they arrive faster than the Raft loop handles them.
  */
 public final class InboundThrottle {
 
     private final MemoryPool logBuffer;
+    private final MemoryPool controlMessages;
     private final Duration maxWait;
     private volatile boolean dropping;
 
@@ -25,16 +28,24 @@ public final class InboundThrottle {
      *
      * @param maxWait well below the election timeout
      */
-    public InboundThrottle(MemoryPool logBuffer, Duration maxWait) {
-        this.logBuffer = logBuffer;
+    public InboundThrottle(RaftMemory memory, Duration maxWait) {
+        this.logBuffer = memory.logBuffer();
+        this.controlMessages = memory.controlMessages();
         this.maxWait = maxWait;
     }
 
     /**
-     * Returns the messages to step into Raft. Their {@link RaftEvent.Step#heapBytes} are reserved
-     * in the log buffer, and the Raft loop releases them. May block.
+     * Returns the messages to step into Raft. Their {@link RaftEvent.Step#heapBytes} and {@link
+     * RaftEvent.Step#controlBytes} are reserved, and the Raft loop releases them. May block.
      */
     RaftEvent.Step admit(RaftEvent.Step step) {
+        long bytes = step.controlBytes();
+        if (bytes == 0 || controlMessages.acquire(bytes, maxWait)) return admitLogWrites(step);
+        controlMessages.recordRejection();
+        return new RaftEvent.Step(List.of());
+    }
+
+    private RaftEvent.Step admitLogWrites(RaftEvent.Step step) {
         long bytes = step.heapBytes();
         if (bytes == 0) return step;
         boolean reserved =

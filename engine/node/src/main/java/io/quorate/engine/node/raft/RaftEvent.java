@@ -34,6 +34,20 @@ public sealed interface RaftEvent {
             return bytes;
         }
 
+        /** Returns the approximate heap size of the other messages. */
+        long controlBytes() {
+            long bytes = 0;
+            for (Message message : messages) {
+                if (!writesLog(message)) {
+                    bytes +=
+                            MESSAGE_OVERHEAD_BYTES
+                                    + message.context().length
+                                    + RaftMemory.heapBytes(message.entries());
+                }
+            }
+            return bytes;
+        }
+
         static boolean writesLog(Message message) {
             return message.type() == MessageType.PROP || message.type() == MessageType.APP;
         }

@@ -3,8 +3,8 @@ package io.quorate.engine.node.raft;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
@@ -61,6 +61,12 @@ public final class RaftLoop implements EventLoop {
     /** Maximum payload of one batch. A batch always takes at least one entry. */
     private static final long MAX_BATCH_BYTES = 8 << 20;
 
+    /** The same for a batch that is forwarded, which must fit in the leader's receive limit. */
+    private static final long MAX_FORWARDED_BATCH_BYTES = 2 << 20;
+
+    /** Limits the writes and responses that peers can queue behind a stalled or full disk. */
+    private static final int MAX_WRITE_BACKLOG = 1 << 14;
+
     private final Mailbox<RaftEvent> mailbox;
     private final Deque<RaftEvent> events = new ArrayDeque<>();
     private final AtomicBoolean tickPosted = new AtomicBoolean();
@@ -80,7 +86,7 @@ public final class RaftLoop implements EventLoop {
     private final ForwardedProposalBuffer forwardedProposals;
     private final ProposalRetries retries;
     private final LogWriteQueue writes;
-    private final MemoryPool logBuffer;
+    private final RaftMemory memory;
     private final long initialCommit;
     private final OutgoingSnapshots snapshots;
     private final SnapshotApplier snapshotApplier;
@@ -106,7 +112,7 @@ public final class RaftLoop implements EventLoop {
      * @param raft a new node from which no Ready has been taken
      * @param conf the initial configuration
      * @param applied the position of the state store
-     * @param logBuffer accounts for the entries that are not durable yet
+     * @param memory accounts for messages from peers, and for entries that are not durable yet
      * @param diskMonitor notified when the log runs out of space
      * @param compactor compacts the log after checkpoints
      */
@@ -117,7 +123,7 @@ public final class RaftLoop implements EventLoop {
             ConfState conf,
             LogPosition applied,
             RaftLogStorage storage,
-            MemoryPool logBuffer,
+            RaftMemory memory,
             DiskSpaceMonitor diskMonitor,
             LogCompactor compactor,
             ReadIndexQueue reads,
@@ -138,12 +144,12 @@ public final class RaftLoop implements EventLoop {
         this.writes =
                 new LogWriteQueue(
                         storage,
-                        logBuffer,
+                        memory.logBuffer(),
                         diskMonitor,
                         () -> mailbox.post(RaftEvent.Signal.WRITE_COMPLETED));
         this.snapshotApplier =
                 new SnapshotApplier(storage, diskMonitor, writes, callbacks::install);
-        this.logBuffer = logBuffer;
+        this.memory = memory;
         this.compactor = compactor;
         this.reads = reads;
         this.proposals = proposals;
@@ -253,7 +259,7 @@ public final class RaftLoop implements EventLoop {
             advanceRaft();
             peers.flush();
             // The write queue now accounts for the entries that Raft has accepted.
-            logBuffer.release(steppedBytes);
+            memory.logBuffer().release(steppedBytes);
             steppedBytes = 0;
             if (!stopping) {
                 return true;
@@ -300,12 +306,13 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.Step step -> {
                 steppedBytes += step.heapBytes();
                 step.messages().forEach(this::stepPeerMessage);
+                memory.controlMessages().release(step.controlBytes());
             }
             case RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot) ->
                     onSnapshotReceived(snapshot);
             case RaftEvent.SnapshotInstalled(LogPosition position) -> onSnapshotInstalled(position);
             case RaftEvent.SnapshotSent(long to, boolean received) -> {
-                snapshotsInFlight--;
+                if (--snapshotsInFlight == 0) snapshots.onAllSent();
                 raft.reportSnapshot(to, received);
             }
             case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
@@ -330,9 +337,18 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void stepPeerMessage(Message message) {
+        if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         if (!step(message)) {
             forwardedProposals.add(message);
         }
+    }
+
+    /** Returns whether a message may cause a log write, or a response that must follow one. */
+    private boolean mayWaitForLog(Message message) {
+        return message.term() != 0 && message.term() != view.term
+                || message.type() == MessageType.VOTE
+                || message.type() == MessageType.PRE_VOTE
+                || RaftEvent.Step.writesLog(message);
     }
 
     /** Steps a message into Raft. Returns false if it is a proposal that Raft dropped. */
@@ -508,7 +524,8 @@ public final class RaftLoop implements EventLoop {
         List<Entry> entries = new ArrayList<>(waitingProposals.size());
         List<PendingProposal> batch = new ArrayList<>(waitingProposals.size());
         long bytes = 0;
-        while (!waitingProposals.isEmpty() && (bytes < MAX_BATCH_BYTES || batch.isEmpty())) {
+        long maxBytes = view.isLeader ? MAX_BATCH_BYTES : MAX_FORWARDED_BATCH_BYTES;
+        while (!waitingProposals.isEmpty() && (bytes < maxBytes || batch.isEmpty())) {
             PendingProposal proposal = waitingProposals.poll();
             // Skip proposals that have already timed out.
             if (!proposals.isPending(proposal)) {

@@ -2,6 +2,7 @@ package io.quorate.engine.node.snapshot;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.ConfStates;
 import io.quorate.engine.raft.LogStorage.SnapshotPendingException;
 import io.quorate.engine.raft.protocol.Snapshot;
@@ -25,9 +26,17 @@ public final class OutgoingSnapshots {
     /** A view that Raft has not sent after this many ticks is closed. */
     private static final int MAX_AGE_TICKS = 10;
 
+    /** The delay after a failure. An attempt can block the Raft loop, and Raft retries often. */
+    private static final int RETRY_TICKS = 100;
+
+    /** No other snapshot is created while one with more data than this is being sent. */
+    private static final int LARGE_DATA_BYTES = 1 << 20;
+
     private final Supplier<ReadView> viewSupplier;
     private final SnapshotFormat format;
     private final Deque<PendingView> pendingViews = new ArrayDeque<>();
+    private int ticksUntilRetry;
+    private boolean largeSnapshotInFlight;
 
     /**
      * Creates an empty set of snapshots.
@@ -41,6 +50,7 @@ public final class OutgoingSnapshots {
 
     /** Creates a snapshot of the current state. */
     public Snapshot create() throws SnapshotPendingException {
+        if (ticksUntilRetry > 0 || largeSnapshotInFlight) throw new SnapshotPendingException();
         ReadView view = viewSupplier.get();
         LogPosition position = view.applied();
         if (position.index() == 0) {
@@ -52,9 +62,14 @@ public final class OutgoingSnapshots {
             data = format.data(view);
         } catch (IOException e) {
             view.close();
-            LOG.log(WARNING, "failed to prepare a snapshot; will retry", e);
+            LOG.log(
+                    WARNING,
+                    "failed to prepare a snapshot; will retry",
+                    LogFields.of("error", String.valueOf(e.getMessage())));
+            ticksUntilRetry = RETRY_TICKS;
             throw new SnapshotPendingException();
         }
+        largeSnapshotInFlight = data.length > LARGE_DATA_BYTES;
         pendingViews.add(new PendingView(view));
         return new Snapshot(position.index(), position.term(), ConfStates.of(view), data);
     }
@@ -71,12 +86,19 @@ public final class OutgoingSnapshots {
         throw new IllegalStateException("no pending snapshot at index " + index);
     }
 
+    /** Signals that no transfer is in progress any more. */
+    public void onAllSent() {
+        if (pendingViews.isEmpty()) largeSnapshotInFlight = false;
+    }
+
     public void tick() {
+        if (ticksUntilRetry > 0) ticksUntilRetry--;
         for (Iterator<PendingView> iterator = pendingViews.iterator(); iterator.hasNext(); ) {
             PendingView pendingView = iterator.next();
             if (++pendingView.ageTicks > MAX_AGE_TICKS) {
                 pendingView.view.close();
                 iterator.remove();
+                largeSnapshotInFlight = false;
             }
         }
     }

@@ -41,6 +41,9 @@ public final class SnapshotStreamCodec {
     /** Upper bound for a key or value; a larger length indicates corruption. */
     private static final int MAX_FIELD_BYTES = 1 << 30;
 
+    /** A key or value may take a sixth of the heap, which exceeds the limit on peer messages. */
+    private static final int HEAP_PER_FIELD_BYTE = 6;
+
     private static final byte[] PROTOCOL_KEY = MetaStore.key(ClusterProtocol.META_KEY);
     private static final Map<Integer, Keyspace> KEYSPACES_BY_ID = indexKeyspacesById();
 
@@ -136,6 +139,11 @@ public final class SnapshotStreamCodec {
         int length = in.readInt();
         if (length < 0 || length > MAX_FIELD_BYTES) {
             throw new IOException("invalid field length " + length + " in snapshot");
+        }
+        if (length > Runtime.getRuntime().maxMemory() / HEAP_PER_FIELD_BYTE) {
+            throw new IOException(
+                    "a snapshot record of %d bytes exceeds what this member's memory allows; raise its memory limit"
+                            .formatted(length));
         }
         byte[] bytes = in.readNBytes(length);
         if (bytes.length < length) {

@@ -11,6 +11,7 @@ import io.quorate.spi.storage.StorageException;
 
 import java.util.EnumSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -38,6 +39,8 @@ public final class DiskSpaceMonitor {
     private final Runnable retryCommit;
     private final Set<Component> fullComponents = EnumSet.noneOf(Component.class);
     private volatile boolean rejectingWrites;
+    private volatile long stateBufferBytes;
+    private volatile boolean stateFull;
     private volatile boolean alarmPending;
     private CompletableFuture<?> alarmProposal = CompletableFuture.completedFuture(null);
     private int ticksWhileFull;
@@ -118,9 +121,22 @@ public final class DiskSpaceMonitor {
 
     private synchronized boolean setFull(Component component, boolean isFull) {
         boolean changed = isFull ? fullComponents.add(component) : fullComponents.remove(component);
-        rejectingWrites =
-                fullComponents.contains(Component.LOG) || fullComponents.contains(Component.STATE);
+        stateFull = fullComponents.contains(Component.STATE);
+        rejectingWrites = stateFull || fullComponents.contains(Component.LOG);
         return changed;
+    }
+
+    /** Records how many more bytes of changes the apply loop can keep in memory. */
+    public void setStateBufferBytes(long bytes) {
+        stateBufferBytes = bytes;
+    }
+
+    /**
+     * Returns the heap size of the changes that can be applied without waiting for disk space, or
+     * empty if the state store has space.
+     */
+    public OptionalLong stateBufferBytes() {
+        return stateFull ? OptionalLong.of(stateBufferBytes) : OptionalLong.empty();
     }
 
     /** Returns whether a command may be proposed: it adds no data, or the disk has space. */

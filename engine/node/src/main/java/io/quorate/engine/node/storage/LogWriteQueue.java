@@ -49,6 +49,7 @@ public final class LogWriteQueue {
     private final Deque<Write> inFlightWrites = new ArrayDeque<>();
     private final Deque<Write> waitingWrites = new ArrayDeque<>();
     private int writesWithEntries;
+    private int backlog;
     private long lastIndex;
     // Set from a failed write until all failed and waiting writes are durable.
     private boolean diskFull;
@@ -111,6 +112,7 @@ public final class LogWriteQueue {
 
     private void add(Write write) {
         logBuffer.forceAcquire(write.heapBytes());
+        backlog += 1 + write.responses.size();
         waitingWrites.add(write);
         submitWaiting();
     }
@@ -169,6 +171,7 @@ public final class LogWriteQueue {
         oldestWrite.durableFuture.join();
         inFlightWrites.remove();
         logBuffer.release(oldestWrite.heapBytes());
+        backlog -= 1 + oldestWrite.responses.size();
         writesWithEntries -= oldestWrite.entries.isEmpty() ? 0 : 1;
         submitWaiting();
         if (diskFull && isEmpty()) {
@@ -200,6 +203,11 @@ public final class LogWriteQueue {
 
     public boolean isEmpty() {
         return inFlightWrites.isEmpty() && waitingWrites.isEmpty();
+    }
+
+    /** Returns the number of queued writes plus the number of responses that wait for them. */
+    public int backlog() {
+        return backlog;
     }
 
     /** Returns whether any queued write contains entries. */

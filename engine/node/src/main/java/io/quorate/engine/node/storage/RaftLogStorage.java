@@ -41,6 +41,9 @@ public final class RaftLogStorage implements LogStorage {
 
     private static final long SCAN_BATCH_BYTES = 1 << 20;
 
+    /** Bounds a read of entries whose payload is too small to reach the size limit. */
+    private static final int MAX_READ_ENTRIES = 1 << 16;
+
     private final RaftLog log;
     private final LongConsumer bytesWritten;
     private final ConfState conf;
@@ -240,11 +243,12 @@ public final class RaftLogStorage implements LogStorage {
         if (high > log.lastIndex() + 1) {
             throw new UnavailableException();
         }
-        if (cache.contains(low) && cache.contains(high - 1)) {
-            return cache.read(low, high, maxBytes);
+        long end = Math.min(high, low + MAX_READ_ENTRIES);
+        if (cache.contains(low) && cache.contains(end - 1)) {
+            return cache.read(low, end, maxBytes);
         }
         List<Entry> entries = new ArrayList<>();
-        for (LogEntry entry : log.read(low, high, maxBytes)) {
+        for (LogEntry entry : log.read(low, end, maxBytes)) {
             entries.add(new Entry(entry.term(), entry.index(), TYPES[entry.type()], entry.data()));
         }
         return entries;

@@ -88,6 +88,18 @@ final class RaftMessageCodecTest {
         assertNull(heartbeat.snapshot());
     }
 
+    @Test
+    void rejectsMessagesWhoseDecodedFormIsUnbounded() {
+        assertRejected("0803" + "3a00".repeat((1 << 18) + 1), "too many entries");
+        assertRejected("0807 4a04 12ffff01", "metadata is too large");
+    }
+
+    @Test
+    void decodedOverheadCountsEmptyEntries() {
+        byte[] message = parseHex("0803" + "3a00".repeat(1000));
+        assertTrue(RaftMessageCodec.decodedOverhead(message) > 20L * message.length);
+    }
+
     private static void assertRejected(String hexBytes, String reason) {
         var thrown =
                 assertThrows(

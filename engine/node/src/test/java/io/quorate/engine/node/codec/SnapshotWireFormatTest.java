@@ -2,6 +2,8 @@ package io.quorate.engine.node.codec;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.protobuf.CodedInputStream;
+
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Snapshot;
 
@@ -15,10 +17,11 @@ import java.util.List;
 class SnapshotWireFormatTest {
     private static void assertFormat(String hex, Snapshot snapshot) throws IOException {
         HexFormat format = HexFormat.of();
-        assertEquals(hex, format.formatHex(SnapshotMetadataCodec.encode(snapshot)));
-        Snapshot decoded = SnapshotMetadataCodec.decode(format.parseHex(hex));
+        assertEquals(hex, format.formatHex(SnapshotMetadataCodec.toProto(snapshot).toByteArray()));
+        byte[] lengthPrefixed = format.parseHex("%02x".formatted(hex.length() / 2) + hex);
+        Snapshot decoded = SnapshotMetadataCodec.read(CodedInputStream.newInstance(lengthPrefixed));
         assertEquals(snapshot.conf(), decoded.conf());
-        assertEquals(hex, format.formatHex(SnapshotMetadataCodec.encode(decoded)));
+        assertEquals(hex, format.formatHex(SnapshotMetadataCodec.toProto(decoded).toByteArray()));
     }
 
     @Test

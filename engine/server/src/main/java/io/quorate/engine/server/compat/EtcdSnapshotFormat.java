@@ -1,5 +1,6 @@
 package io.quorate.engine.server.compat;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.BoltWriter;
@@ -10,9 +11,12 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.snapshot.NewerClusterException;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.raft.protocol.Snapshot;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.v2store.V2RecordSink;
 import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreLoader;
+import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
@@ -20,9 +24,11 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -37,11 +43,19 @@ import java.util.Optional;
  * <p>Up to etcd 3.5, the JSON includes the v2 keys. Later releases reject v2 keys there, so the v2
  * keys of a former Quorate cluster are sent in two additional buckets, which etcd stores and
  * forwards unchanged.
+ *
+ * <p>The JSON is part of a message and cannot be streamed. A sender needs a copy of the v2 store,
+ * and then two copies of the JSON; a receiver needs all three together. A snapshot for which they
+ * exceed {@link MemoryBudget#snapshotBytes} is rejected.
  */
 public final class EtcdSnapshotFormat implements SnapshotFormat {
     private static final int BUFFER_BYTES = 64 << 10;
 
+    /** Lets a member whose state exceeds its share still transfer a small v2 store. */
+    private static final long MIN_MEMORY_BYTES = 4 << 20;
+
     private final Path incomingFile;
+    private final MemoryBudget memory;
 
     /**
      * Creates the format.
@@ -49,7 +63,8 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
      * @param incomingFile the temporary file for a received snapshot, whose pages need random
      *     access. The JSON of an outgoing snapshot is staged next to it
      */
-    public EtcdSnapshotFormat(Path incomingFile) {
+    public EtcdSnapshotFormat(Path incomingFile, MemoryBudget memory) {
+        this.memory = memory;
         this.incomingFile = incomingFile;
     }
 
@@ -65,14 +80,52 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
         Path jsonFile = incomingFile.resolveSibling(incomingFile.getFileName() + ".v2.tmp");
         createPrivateFile(jsonFile);
         try {
-            try (OutputStream out = Files.newOutputStream(jsonFile)) {
-                new V2StoreSnapshot(StateMachine.loadV2Store(view), membership.toV2Keys())
-                        .writeJson(out);
-            }
+            writeJson(view, membership, jsonFile);
             return readInChunks(jsonFile);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         } finally {
             Files.deleteIfExists(jsonFile);
         }
+    }
+
+    private void writeJson(ReadView view, EtcdMembership membership, Path file) throws IOException {
+        var loader = new V2StoreLoader();
+        load(view, Keyspaces.V2_NODES, V2RecordSink.Table.NODES, loader);
+        load(view, Keyspaces.V2_EVENTS, V2RecordSink.Table.EVENTS, loader);
+        // Escapes and repeated paths can make the JSON much larger than the store.
+        try (var out =
+                new FilterOutputStream(Files.newOutputStream(file)) {
+                    private long jsonBytes;
+
+                    @Override
+                    public void write(byte[] bytes, int offset, int length) throws IOException {
+                        jsonBytes += length;
+                        requireMemory(2 * jsonBytes);
+                        out.write(bytes, offset, length);
+                    }
+                }) {
+            new V2StoreSnapshot(new V2Store(loader), membership.toV2Keys()).writeJson(out);
+        }
+    }
+
+    private void load(
+            ReadView view, Keyspace keyspace, V2RecordSink.Table table, V2StoreLoader loader) {
+        try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
+            while (cursor.next()) {
+                loader.add(table, cursor.key(), cursor.value());
+                requireMemory(loader.memoryBytes());
+            }
+        }
+    }
+
+    private void requireMemory(long bytes) {
+        long availableBytes = Math.max(MIN_MEMORY_BYTES, memory.snapshotBytes());
+        if (bytes <= availableBytes) return;
+        throw new UncheckedIOException(
+                new IOException(
+                        "the v2 store is too large for a snapshot in the format of etcd 3.5: it needs more than the %d MiB that this member has available; raise its memory limit or delete v2 keys"
+                                .formatted(availableBytes >> 20)));
     }
 
     /** {@link Files#readAllBytes} would also allocate a direct buffer of the size of the file. */
@@ -117,6 +170,8 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
             try (BoltFile file = BoltFile.open(incomingFile)) {
                 install(snapshot, file, installer);
             }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         } catch (IllegalArgumentException e) {
             throw new IOException("not a valid snapshot of etcd 3.5 to 3.7: " + e.getMessage(), e);
         } finally {
@@ -124,14 +179,17 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
         }
     }
 
-    private static void install(Snapshot snapshot, BoltFile file, SnapshotInstaller installer)
+    private void install(Snapshot snapshot, BoltFile file, SnapshotInstaller installer)
             throws IOException {
         try (ReadView buckets = new BoltStateStore(file).view()) {
             EtcdMembership membership = EtcdMembership.fromBuckets(buckets);
             Map<Keyspace, Map<byte[], byte[]>> overrides = new HashMap<>();
             Optional<V2Store> v2Store = Optional.empty();
             if (membership.releaseLine().hasV2Store()) {
-                V2StoreSnapshot store = V2StoreSnapshot.parse(snapshot.data());
+                byte[] json = snapshot.data();
+                V2StoreSnapshot store =
+                        V2StoreSnapshot.parse(
+                                json, bytes -> requireMemory(bytes + 2L * json.length));
                 membership = EtcdMembership.fromV2Keys(store.clusterNodes());
                 overrides.putAll(membership.toBuckets(buckets));
                 v2Store = Optional.of(store.store());

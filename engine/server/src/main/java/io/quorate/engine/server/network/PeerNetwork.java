@@ -51,6 +51,7 @@ public final class PeerNetwork implements TransportFactory {
     private final MetricRegistry metrics;
     private final HttpFallback httpFallback;
     private final Path incomingSnapshotFile;
+    private final MemoryBudget memory;
     // Set once, by the thread that starts the node.
     private List<InetSocketAddress> boundAddresses = List.of();
 
@@ -90,12 +91,13 @@ public final class PeerNetwork implements TransportFactory {
         // not depend on --max-request-bytes alone, because a peer's may be larger.
         this.maxReceiveBytes =
                 Math.clamp(
-                        Math.max(memory.heapBytes() / 6, 2L * config.limits().maxRequestBytes()),
-                        16 << 20,
+                        Math.max(memory.heapBytes() / 16, 2L * config.limits().maxRequestBytes()),
+                        4 << 20,
                         512 << 20);
         this.serverTls = serverTls;
         this.metrics = metrics;
         this.httpFallback = httpFallback;
+        this.memory = memory;
         this.incomingSnapshotFile = directory.incomingSnapshotFile();
     }
 
@@ -118,7 +120,7 @@ public final class PeerNetwork implements TransportFactory {
 
     @Override
     public SnapshotFormat etcdSnapshotFormat() {
-        return new EtcdSnapshotFormat(incomingSnapshotFile);
+        return new EtcdSnapshotFormat(incomingSnapshotFile, memory);
     }
 
     @Override

@@ -3,10 +3,14 @@ package io.quorate.engine.server.process;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.state.model.Member;
+
+import java.util.List;
 
 /**
  * Checks the request size limit and the process's memory and file descriptor limits at start-up.
@@ -46,6 +50,15 @@ public final class ResourceLimits {
         }
         checkMemory(config.hostOptions().memoryLimitBytes(), memory.heapBytes(), maxRequestBytes);
         checkFileDescriptors(FileDescriptors.limit());
+        checkAttributes(config.name(), MemberUrl.toStrings(config.addresses().advertiseClient()));
+    }
+
+    /** Checks that the member can publish its attributes, without which it never becomes ready. */
+    static void checkAttributes(String name, List<String> clientUrls) {
+        if (Member.areValidAttributes(name, clientUrls)) return;
+        throw new ConfigException(
+                "--name and --advertise-client-urls exceed %d characters together; shorten them"
+                        .formatted(Member.MAX_ATTRIBUTES_CHARS));
     }
 
     /**

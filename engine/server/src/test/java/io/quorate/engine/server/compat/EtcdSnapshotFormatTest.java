@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.engine.state.StateMachine;
@@ -21,6 +22,7 @@ import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,7 +53,7 @@ final class EtcdSnapshotFormatTest {
 
     @BeforeEach
     void populateSenderState() {
-        format = new EtcdSnapshotFormat(directory.resolve("incoming.db"));
+        format = newFormat(MemoryBudget.ofMaxHeap());
         sender = newStateMachine();
         receiver = newStateMachine();
 
@@ -128,6 +130,31 @@ final class EtcdSnapshotFormatTest {
         assertRejected("the sender's Raft configuration is", sender.applied().index());
         apply(new Command.ClusterVersion("3.8.0"));
         assertRejected("upgrade this member", sender.applied().index());
+    }
+
+    @Test
+    void v2StoreThatExceedsTheBudgetIsRejectedBySenderAndReceiver() throws IOException {
+        apply(new Command.ClusterVersion("3.5.0"));
+        // Each character takes six bytes in JSON.
+        apply(
+                new Command.V2Write(
+                        new V2Command.Set("/1/a", "<".repeat(500_000), false, 0, false, 1)));
+        byte[] json = snapshotJson();
+        format = newFormat(MemoryBudget.ofHeap(25 << 20));
+
+        for (Executable side :
+                List.<Executable>of(
+                        this::snapshotJson,
+                        () -> transferSnapshot(sender.applied().index(), CONF_STATE, json))) {
+            IOException thrown = assertThrows(IOException.class, side);
+            assertTrue(thrown.getMessage().contains("raise its memory limit"), thrown::getMessage);
+        }
+        assertEquals(0, receiver.applied().index());
+        assertFalse(Files.exists(directory.resolve("incoming.db.v2.tmp")));
+    }
+
+    private EtcdSnapshotFormat newFormat(MemoryBudget memory) {
+        return new EtcdSnapshotFormat(directory.resolve("incoming.db"), memory);
     }
 
     private void assertRejected(String expectedMessage, long index) {

@@ -52,7 +52,12 @@ public sealed interface Command
      * Runs the {@code success} operations if all compares hold, and the {@code failure} operations
      * otherwise.
      */
-    record Txn(List<Compare> compares, List<Op> success, List<Op> failure) implements Command {}
+    record Txn(List<Compare> compares, List<Op> success, List<Op> failure) implements Command {
+        /** Returns the operations that run for an outcome of the compares. */
+        public List<Op> branch(boolean succeeded) {
+            return succeeded ? success : failure;
+        }
+    }
 
     /**
      * Discards the history before a revision. The state machine ignores {@code physical}; the

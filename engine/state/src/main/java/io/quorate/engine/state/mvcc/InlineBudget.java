@@ -21,7 +21,8 @@ public final class InlineBudget {
         remainingBytes = bytes;
     }
 
-    boolean skipsReads() {
+    /** Returns whether no caller needs the result. */
+    public boolean skipsReads() {
         return skipsReads;
     }
 

@@ -8,6 +8,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.LongPredicate;
 
@@ -15,18 +16,22 @@ import java.util.function.LongPredicate;
  * The branches that a transaction takes. As in etcd, all compares, including those of nested
  * transactions, are evaluated against the state before the transaction.
  *
- * @param ops the operations of the selected branch
- * @param nested the plans of the nested transactions in that branch, in order
+ * @param outcomes whether the compares hold, for the transaction and then for each nested one that
+ *     runs, in pre-order. The plan keeps no operations, because they may be decoded on demand
  */
-public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nested) {
+public record TxnPlan(Command.Txn txn, List<Boolean> outcomes) {
     public static TxnPlan choose(ReadTxn readTxn, Command.Txn txn) {
+        List<Boolean> outcomes = new ArrayList<>();
+        choose(readTxn, txn, outcomes);
+        return new TxnPlan(txn, outcomes);
+    }
+
+    private static void choose(ReadTxn readTxn, Command.Txn txn, List<Boolean> outcomes) {
         boolean succeeded = txn.compares().stream().allMatch(readTxn::evaluate);
-        List<Command.Op> ops = succeeded ? txn.success() : txn.failure();
-        List<TxnPlan> nested = new ArrayList<>();
-        for (Command.Op op : ops) {
-            if (op instanceof Command.TxnOp(var inner)) nested.add(choose(readTxn, inner));
+        outcomes.add(succeeded);
+        for (Command.Op op : txn.branch(succeeded)) {
+            if (op instanceof Command.TxnOp(var nested)) choose(readTxn, nested, outcomes);
         }
-        return new TxnPlan(succeeded, ops, nested);
     }
 
     /**
@@ -36,25 +41,29 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
      * @throws EtcdException for the first operation that would fail
      */
     public void check(ReadTxn readTxn, LongPredicate leaseExists) {
-        check(readTxn, leaseExists, new ArrayList<>());
+        check(txn, outcomes.iterator(), readTxn, leaseExists, new ArrayList<>());
     }
 
     /**
-     * Validates the operations of this branch and of its nested transactions.
+     * Validates the operations of the selected branch and of its nested transactions.
      *
      * @param deletedRanges the ranges that earlier operations delete
      */
-    private void check(ReadTxn readTxn, LongPredicate leaseExists, List<KeyRange> deletedRanges) {
-        int nestedIndex = 0;
-        for (Command.Op op : ops) {
+    private static void check(
+            Command.Txn txn,
+            Iterator<Boolean> outcomes,
+            ReadTxn readTxn,
+            LongPredicate leaseExists,
+            List<KeyRange> deletedRanges) {
+        for (Command.Op op : txn.branch(outcomes.next())) {
             switch (op) {
                 case Command.RangeOp(RangeQuery query) -> readTxn.checkTxnRange(query);
                 case Command.PutOp(Command.Put put) ->
                         checkPut(readTxn, leaseExists, put, deletedRanges);
                 case Command.DeleteRangeOp(Command.DeleteRange delete) ->
                         deletedRanges.add(KeyRange.of(delete.key(), delete.rangeEnd()));
-                case Command.TxnOp ignored ->
-                        nested.get(nestedIndex++).check(readTxn, leaseExists, deletedRanges);
+                case Command.TxnOp(var nested) ->
+                        check(nested, outcomes, readTxn, leaseExists, deletedRanges);
                 case Command.EmptyOp ignored -> throw EtcdError.KEY_NOT_FOUND.exception();
             }
         }
@@ -83,6 +92,8 @@ public record TxnPlan(boolean succeeded, List<Command.Op> ops, List<TxnPlan> nes
      * @throws IllegalArgumentException if the plan contains any other operation
      */
     public Result.Txn executeReadOnly(ReadTxn readTxn, InlineBudget budget) {
+        boolean succeeded = outcomes.getFirst();
+        List<Command.Op> ops = txn.branch(succeeded);
         List<Result.OpResult> results = new ArrayList<>(ops.size());
         for (Command.Op op : ops) {
             if (!(op instanceof Command.RangeOp(RangeQuery query))) {

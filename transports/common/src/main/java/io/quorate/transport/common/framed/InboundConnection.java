@@ -264,7 +264,7 @@ final class InboundConnection implements AutoCloseable {
 
     private void serve(FramedConnection connection, Handshake handshake) throws IOException {
         connection.setReadTimeout((int) settings.idleTimeout().toMillis());
-        try (var reservation = receiveLimit.newReservation()) {
+        try (var reservation = receiveLimit.newReservation(connection::close)) {
             switch (handshake.type()) {
                 case MESSAGES -> serveMessages(connection, reservation);
                 case SNAPSHOT -> serveSnapshot(connection, reservation);

@@ -17,7 +17,7 @@ class FrameCodecTest {
         byte[] length = FrameCodec.encodePayload(out -> out.writeInt(1001));
         var codec =
                 new FrameCodec(new ByteArrayInputStream(length), OutputStream.nullOutputStream());
-        try (var reservation = new ReceiveLimit(1000, Duration.ZERO).newReservation()) {
+        try (var reservation = new ReceiveLimit(1000, Duration.ZERO).newReservation(() -> {})) {
             assertThrows(ProtocolException.class, () -> codec.read(reservation));
         }
     }

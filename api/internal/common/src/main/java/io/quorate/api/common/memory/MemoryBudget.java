@@ -18,6 +18,7 @@ public final class MemoryBudget {
     private static final int REQUESTS_PERCENT = 5;
     private static final int RAFT_PERCENT = 6;
     private static final int RESPONSES_PERCENT = 4;
+    private static final int SNAPSHOT_PERCENT = 20;
 
     private final long heapBytes;
     private final MemoryPool connections;
@@ -75,6 +76,14 @@ public final class MemoryBudget {
      */
     public long lendableStateBytes() {
         return Math.max(0, stateBytes() / 3 * 2 - usedStateBytes.getAsLong());
+    }
+
+    /**
+     * Returns the heap that a snapshot transfer may occupy at this moment: the unused part of the
+     * state share, and most of the headroom.
+     */
+    public long snapshotBytes() {
+        return Math.max(0, stateBytes() - usedStateBytes.getAsLong() + share(SNAPSHOT_PERCENT));
     }
 
     /** Returns the share of the storage plugins, for the Raft log and the state store together. */

@@ -20,6 +20,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
 /**
@@ -39,6 +40,9 @@ final class LeaseEndpoints implements HttpService {
 
     private final Node node;
 
+    /** Admits one response that exceeds the request limit. Only a list of keys is that large. */
+    private final Semaphore largeResponsePermit = new Semaphore(1);
+
     LeaseEndpoints(Node node) {
         this.node = node;
     }
@@ -54,7 +58,7 @@ final class LeaseEndpoints implements HttpService {
                 postOnlyHandler(node::handleLeaseTimeToLive, PROTOBUF_CONTENT_TYPE));
     }
 
-    private static Handler postOnlyHandler(
+    private Handler postOnlyHandler(
             Function<byte[], CompletableFuture<byte[]>> operation, Header contentType) {
         return (request, response) -> {
             if (!request.prologue().method().equals(Method.POST)) {
@@ -75,7 +79,7 @@ final class LeaseEndpoints implements HttpService {
         };
     }
 
-    private static void respond(
+    private void respond(
             ServerRequest request,
             ServerResponse response,
             Function<byte[], CompletableFuture<byte[]>> operation,
@@ -83,8 +87,18 @@ final class LeaseEndpoints implements HttpService {
             Header contentType) {
         try {
             byte[] result = operation.apply(body).join();
-            response.header(contentType);
-            response.send(result);
+            boolean isLarge = result.length > MAX_REQUEST_BYTES;
+            if (isLarge && !largeResponsePermit.tryAcquire()) {
+                // An etcd member retries.
+                sendError(request, response, EtcdError.OVERLOADED);
+                return;
+            }
+            try {
+                response.header(contentType);
+                response.send(result);
+            } finally {
+                if (isLarge) largeResponsePermit.release();
+            }
         } catch (IllegalArgumentException e) {
             PlainResponses.sendError(
                     request, response, Status.BAD_REQUEST_400, String.valueOf(e.getMessage()));
