@@ -15,6 +15,10 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-tls</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-transport</artifactId>
     </dependency>
     <dependency>

@@ -16,6 +16,7 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberAddRequest;
 import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.MemberRemoveRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.node.config.MaintenanceConfig;
@@ -139,6 +140,10 @@ public abstract class ClusterTestBase {
 
     public void addMember(EtcdServer server, String url) {
         clusterStub(server).memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
+    }
+
+    public void removeMember(EtcdServer server, long id) {
+        clusterStub(server).memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
     }
 
     /** Starts the named members as a new cluster and waits until all of them are ready. */

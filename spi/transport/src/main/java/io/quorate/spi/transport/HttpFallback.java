@@ -21,4 +21,15 @@ public interface HttpFallback {
      * @throws IOException if the connection fails
      */
     void serve(InputStream in, OutputStream out) throws IOException;
+
+    /**
+     * Like {@link #serve(InputStream, OutputStream)}, but also serves etcd's peer protocol if the
+     * server needs it. A transport must call this method to share a cluster with members that use
+     * another transport, as during a rolling change.
+     *
+     * @throws IOException if the connection fails
+     */
+    default void serve(HttpConnection connection) throws IOException {
+        serve(connection.in(), connection.socket().getOutputStream());
+    }
 }

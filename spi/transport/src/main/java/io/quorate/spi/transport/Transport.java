@@ -2,6 +2,7 @@ package io.quorate.spi.transport;
 
 import io.quorate.spi.plugin.Stable;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.OptionalLong;
@@ -68,6 +69,17 @@ public interface Transport extends AutoCloseable {
      * or empty if the peer is not connected.
      */
     OptionalLong connectedSince(long memberId);
+
+    /**
+     * Serves a connection that another transport has accepted, until it ends. Blocks. The server
+     * calls this only on the transport that implements etcd's peer protocol, which it opens without
+     * listen addresses to reach the peers that use another transport.
+     *
+     * @throws IOException if the connection fails, or the transport does not speak HTTP/1.1
+     */
+    default void serve(HttpConnection connection) throws IOException {
+        throw new IOException("this transport does not serve HTTP/1.1 connections");
+    }
 
     /** Returns the bound addresses, in the order of {@link TransportEnv#listenAddresses()}. */
     List<InetSocketAddress> addresses();

@@ -6,6 +6,7 @@ import io.quorate.spi.plugin.Stable;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The configuration and services that the server provides to a transport. */
 @Stable(since = "1.0")
@@ -75,6 +76,14 @@ public interface TransportEnv {
      */
     default int maxReceiveBytes() {
         return 512 << 20;
+    }
+
+    /**
+     * Returns the member's instance of a type, and creates it on first use. A member opens a second
+     * transport for the peers that do not use its own; this lets the two share a limit.
+     */
+    default <T> T shared(Class<T> type, Supplier<T> factory) {
+        return factory.get();
     }
 
     /** Returns the settings of this plugin. */

@@ -26,6 +26,9 @@ public interface TransportMetrics {
     /** Records that messages to a peer have become deliverable. */
     default void connected(long to) {}
 
-    /** Records that messages to a peer are no longer deliverable. */
+    /**
+     * Records that messages to a peer are no longer deliverable. Must be called once for each call
+     * of {@link #connected}.
+     */
     default void disconnected(long to) {}
 }

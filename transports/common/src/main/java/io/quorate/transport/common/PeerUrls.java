@@ -29,18 +29,13 @@ public final class PeerUrls {
 
     /** Returns the valid URLs in their original order; possibly none. */
     public static List<MemberUrl> validUrls(Peer peer) {
-        return parseUsableUrls(peer, true, (url, error) -> {});
+        return parseUsableUrls(peer, (url, error) -> {});
     }
 
-    /**
-     * Returns the URLs that can be dialed, and logs a warning for each URL that is skipped.
-     *
-     * @param supportsUnixSockets whether the transport can dial Unix domain sockets
-     */
-    public static List<MemberUrl> dialableUrls(Peer peer, boolean supportsUnixSockets) {
+    /** Returns the valid URLs, and logs a warning for each URL that is skipped. */
+    public static List<MemberUrl> dialableUrls(Peer peer) {
         if (peer.urls().isEmpty()) logUnusableUrl(peer, "", "the member has no peer URL");
-        return parseUsableUrls(
-                peer, supportsUnixSockets, (url, error) -> logUnusableUrl(peer, url, error));
+        return parseUsableUrls(peer, (url, error) -> logUnusableUrl(peer, url, error));
     }
 
     /** Returns the URLs that a member sends in a handshake: valid ones, of bounded total length. */
@@ -67,13 +62,11 @@ public final class PeerUrls {
     }
 
     private static List<MemberUrl> parseUsableUrls(
-            Peer peer, boolean supportsUnixSockets, BiConsumer<String, String> onSkipped) {
+            Peer peer, BiConsumer<String, String> onSkipped) {
         List<MemberUrl> urls = new ArrayList<>();
         for (String text : peer.urls()) {
             try {
-                MemberUrl url = MemberUrl.parse(text);
-                if (supportsUnixSockets || !url.isUnixSocket()) urls.add(url);
-                else onSkipped.accept(text, "this transport does not support Unix domain sockets");
+                urls.add(MemberUrl.parse(text));
             } catch (InvalidValueException e) {
                 onSkipped.accept(text, e.getMessage());
             }

@@ -61,6 +61,12 @@ public record TransportSettings(
         return transportSettings;
     }
 
+    /** Returns the limit on inbound messages, which the transports of a member share. */
+    public ReceiveLimit receiveLimit(TransportEnv env) {
+        return env.shared(
+                ReceiveLimit.class, () -> new ReceiveLimit(env.maxReceiveBytes(), idleTimeout));
+    }
+
     /**
      * Returns the reconnect delay after consecutive failures, counted from 1. The backoff is
      * exponential with jitter, so that members that failed together do not reconnect in lockstep.

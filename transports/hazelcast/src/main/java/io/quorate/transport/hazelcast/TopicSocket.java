@@ -97,7 +97,7 @@ final class TopicSocket extends Socket {
         throw new SocketTimeoutException(
                 "no member is listening as "
                         + targetAddress
-                        + " in the Hazelcast cluster; start all members with the same --transport,"
+                        + " in the Hazelcast cluster; if that member uses this transport, check"
                         + " hazelcast.members and hazelcast.cluster-name");
     }
 

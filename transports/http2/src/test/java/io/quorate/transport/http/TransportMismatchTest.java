@@ -43,25 +43,23 @@ final class TransportMismatchTest {
         try (Transport clientTransport = clientProvider.open(client, client);
                 Transport serverTransport = serverProvider.open(server, server)) {
             clientTransport.putPeer(new Peer(2, List.of(server.url(serverTransport))));
-            Rejection clientRejection = client.rejections.take();
-            assertEquals(RejectionReason.OTHER_TRANSPORT, clientRejection.reason);
-            assertEquals(2, clientRejection.memberId);
-            assertTrue(
-                    clientRejection.explanation.contains("\"" + clientProvider.name() + "\""),
-                    clientRejection.explanation);
-            assertTrue(
-                    clientRejection.explanation.contains("same --transport"),
-                    clientRejection.explanation);
-            Rejection serverRejection = server.rejections.take();
-            assertEquals(RejectionReason.OTHER_TRANSPORT, serverRejection.reason);
-            assertTrue(
-                    serverRejection.explanation.contains("\"" + serverProvider.name() + "\""),
-                    serverRejection.explanation);
-            assertTrue(
-                    serverRejection.explanation.contains("same --transport"),
-                    serverRejection.explanation);
+            serverTransport.putPeer(new Peer(1, List.of(client.url(clientTransport))));
+            assertReportsMismatch(client, clientProvider, 2);
+            assertReportsMismatch(server, serverProvider, 1);
             assertTrue(clientTransport.connectedSince(2).isEmpty());
         }
+    }
+
+    private static void assertReportsMismatch(
+            TestMember member, TransportProvider provider, long peerId)
+            throws InterruptedException {
+        Rejection rejection = member.rejections.take();
+        assertEquals(RejectionReason.OTHER_TRANSPORT, rejection.reason);
+        assertEquals(peerId, rejection.memberId);
+        assertTrue(
+                rejection.explanation.contains("\"" + provider.name() + "\""),
+                rejection.explanation);
+        assertTrue(rejection.explanation.contains("same --transport"), rejection.explanation);
     }
 
     private record Rejection(long memberId, RejectionReason reason, String explanation) {}

@@ -141,8 +141,8 @@ record HttpMessageHead(String startLine, Map<String, String> fields) {
             if (next < 0) throw new EOFException("the peer closed the connection");
             if (next < ' ' && next != '\r' && next != '\n' && next != '\t') {
                 throw new ProtocolException(
-                        "data that is not HTTP; use the same scheme (http or https) and the same"
-                                + " --transport for all members");
+                        "data that is not HTTP; use the same scheme (http or https) in all peer"
+                                + " URLs");
             }
             target[offset] = (byte) next;
             return 1;

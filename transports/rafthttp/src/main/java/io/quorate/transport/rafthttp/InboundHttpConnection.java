@@ -1,6 +1,5 @@
 package io.quorate.transport.rafthttp;
 
-import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.net.HttpURLConnection.HTTP_BAD_METHOD;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
@@ -11,6 +10,7 @@ import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 import static java.net.HttpURLConnection.HTTP_OK;
 import static java.net.HttpURLConnection.HTTP_PRECON_FAILED;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.spi.transport.HttpFallback;
@@ -18,7 +18,6 @@ import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.transport.common.InboundSockets.Role;
 import io.quorate.transport.common.PeerRejectedException;
-import io.quorate.transport.common.PeerTls;
 import io.quorate.transport.common.SocketDeadlines;
 
 import java.io.DataInputStream;
@@ -39,64 +38,41 @@ import java.util.stream.Stream;
  * request hands the connection to the server's HTTP endpoints permanently, which works because etcd
  * uses separate connections for Raft and for those endpoints.
  */
-final class InboundHttpConnection implements Runnable {
+final class InboundHttpConnection {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
     private static final Pattern REQUEST_LINE = Pattern.compile("([A-Z]+) (\\S+) HTTP/1\\.[01]");
     private static final String STREAM_PREFIX = "/raft/stream/";
 
     private final TransportContext context;
     private final Socket rawSocket;
-    private final boolean secure;
+    private final Socket socket;
+    private final PeerConnection connection;
     private final LongFunction<Optional<RemotePeer>> peerLookup;
     private final Consumer<Role> onRole;
-
-    // Both are confined to the serving thread.
-    @SuppressWarnings("NullAway.Init")
-    private Socket socket;
-
-    @SuppressWarnings("NullAway.Init")
-    private PeerConnection connection;
 
     InboundHttpConnection(
             TransportContext context,
             Socket rawSocket,
-            boolean secure,
+            Socket socket,
+            PeerConnection connection,
             LongFunction<Optional<RemotePeer>> peerLookup,
             Consumer<Role> onRole) {
-        this.onRole = onRole;
         this.context = context;
         this.rawSocket = rawSocket;
-        this.secure = secure;
+        this.socket = socket;
+        this.connection = connection;
         this.peerLookup = peerLookup;
+        this.onRole = onRole;
     }
 
-    @Override
-    public void run() {
-        try (rawSocket;
-                PeerConnection acceptedConnection = accept()) {
-            connection = acceptedConnection;
-            try {
-                while (serveRequest()) {}
-            } catch (ProtocolException e) {
-                // Omit the cluster headers, because the client may not be a member.
-                respondAndClose(
-                        HttpMessageHead.response(HTTP_BAD_REQUEST), String.valueOf(e.getMessage()));
-            }
-        } catch (IOException e) {
-            LOG.log(
-                    DEBUG,
-                    () -> "connection from " + rawSocket.getRemoteSocketAddress() + " ended: " + e);
-        }
-    }
-
-    private PeerConnection accept() throws IOException {
-        try (var _ =
-                context.deadlines()
-                        .closeAfter(
-                                rawSocket, context.settings().connectTimeout().multipliedBy(2))) {
-            rawSocket.setTcpNoDelay(true);
-            socket = secure ? PeerTls.accept(context.env(), rawSocket) : rawSocket;
-            return new PeerConnection(context, rawSocket, socket);
+    /** Serves requests until the connection ends. The caller closes it. */
+    void serve() throws IOException {
+        try {
+            while (serveRequest()) {}
+        } catch (ProtocolException e) {
+            // Omit the cluster headers, because the client may not be a member.
+            respondAndClose(
+                    HttpMessageHead.response(HTTP_BAD_REQUEST), String.valueOf(e.getMessage()));
         }
     }
 
@@ -126,26 +102,22 @@ final class InboundHttpConnection implements Runnable {
     private Matcher peekRequestLine() throws IOException {
         InputStream in = connection.in();
         in.mark(HttpMessageHead.MAX_LINE_BYTES);
+        Matcher requestLine;
         try {
-            Matcher requestLine = REQUEST_LINE.matcher(HttpMessageHead.readLine(in));
-            if (!requestLine.matches()) {
-                throw new ProtocolException(
-                        "data that is not an HTTP/1.1 request; start all members of a cluster with"
-                                + " the same --transport");
-            }
-            in.reset();
-            return requestLine;
+            requestLine = REQUEST_LINE.matcher(HttpMessageHead.readLine(in));
         } catch (ProtocolException e) {
+            String client = rawSocket.getInetAddress().getHostAddress();
             context.handler()
                     .onRejected(
                             0,
                             RejectionReason.OTHER_TRANSPORT,
-                            "this member uses the transport \"rafthttp\", but %s sent %s"
-                                    .formatted(
-                                            rawSocket.getInetAddress().getHostAddress(),
-                                            e.getMessage()));
+                            "the client at " + client + " sent " + e.getMessage());
             throw e;
         }
+        // Not reported: a member with another transport tries its own protocol first.
+        if (!requestLine.matches()) throw new ProtocolException("not an HTTP/1.1 request");
+        in.reset();
+        return requestLine;
     }
 
     private static boolean isRaftPath(String path) {
@@ -261,8 +233,13 @@ final class InboundHttpConnection implements Runnable {
     }
 
     private boolean respondWithRejection(RejectionReason reason, String path) throws IOException {
-        int removedStatus = path.startsWith(STREAM_PREFIX) ? HTTP_GONE : HTTP_FORBIDDEN;
-        int status = reason == RejectionReason.REMOVED ? removedStatus : HTTP_PRECON_FAILED;
+        int status =
+                switch (reason) {
+                    case REMOVED -> path.startsWith(STREAM_PREFIX) ? HTTP_GONE : HTTP_FORBIDDEN;
+                    case OTHER_TRANSPORT -> HTTP_UNAVAILABLE;
+                    case CLUSTER_ID_MISMATCH, MEMBER_ID_MISMATCH, INCOMPATIBLE_VERSION ->
+                            HTTP_PRECON_FAILED;
+                };
         return respondAndClose(status, PeerHeaders.rejectionBody(reason));
     }
 

@@ -4,6 +4,7 @@ import static java.net.HttpURLConnection.HTTP_NO_CONTENT;
 
 import io.quorate.api.common.HostLookup;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.tls.ChannelSocket;
 import io.quorate.transport.common.PeerTls;
 import io.quorate.transport.common.SocketDeadlines;
 
@@ -47,13 +48,15 @@ final class PeerConnection implements Closeable {
      * Wraps a connected socket.
      *
      * @param socket the TLS socket, or {@code rawSocket} if there is no TLS
+     * @param input the input of {@code socket}, starting at its first byte
      */
-    PeerConnection(TransportContext context, Socket rawSocket, Socket socket) throws IOException {
+    PeerConnection(TransportContext context, Socket rawSocket, Socket socket, InputStream input)
+            throws IOException {
         Duration idleTimeout = context.settings().idleTimeout();
         rawSocket.setSoTimeout((int) idleTimeout.toMillis());
         this.rawSocket = rawSocket;
         this.socket = socket;
-        this.in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
+        this.in = new BufferedInputStream(input, BUFFER_BYTES);
         this.out =
                 new BufferedOutputStream(
                         new ProgressTrackingOutputStream(socket.getOutputStream()), BUFFER_BYTES);
@@ -63,26 +66,31 @@ final class PeerConnection implements Closeable {
 
     /** Tries each address of the host, because the peer may listen on only one. */
     static PeerConnection dial(TransportContext context, MemberUrl url) throws IOException {
+        int timeoutMillis = (int) context.settings().connectTimeout().toMillis();
+        if (url.isUnixSocket()) {
+            return handshake(context, url, ChannelSocket.connect(url.socketPath(), timeoutMillis));
+        }
         IOException firstFailure = null;
         for (InetAddress address : HostLookup.addresses(url.host())) {
+            Socket rawSocket = new Socket();
             try {
-                return dial(context, url, address);
+                rawSocket.connect(new InetSocketAddress(address, url.port()), timeoutMillis);
+                return handshake(context, url, rawSocket);
             } catch (SocketException | SocketTimeoutException e) {
+                rawSocket.close();
                 if (firstFailure == null) firstFailure = e;
             }
         }
         throw firstFailure;
     }
 
-    private static PeerConnection dial(TransportContext context, MemberUrl url, InetAddress address)
-            throws IOException {
-        Duration timeout = context.settings().connectTimeout();
-        Socket rawSocket = new Socket();
-        try (var _ = context.deadlines().closeAfter(rawSocket, timeout.multipliedBy(2))) {
+    private static PeerConnection handshake(
+            TransportContext context, MemberUrl url, Socket rawSocket) throws IOException {
+        Duration timeout = context.settings().connectTimeout().multipliedBy(2);
+        try (var _ = context.deadlines().closeAfter(rawSocket, timeout)) {
             rawSocket.setTcpNoDelay(true);
-            rawSocket.connect(new InetSocketAddress(address, url.port()), (int) timeout.toMillis());
-            return new PeerConnection(
-                    context, rawSocket, PeerTls.connect(context.env(), rawSocket, url, List.of()));
+            Socket socket = PeerTls.connect(context.env(), rawSocket, url, List.of());
+            return new PeerConnection(context, rawSocket, socket, socket.getInputStream());
         } catch (IOException | RuntimeException e) {
             rawSocket.close();
             throw e;

@@ -4,6 +4,7 @@ import static java.net.HttpURLConnection.HTTP_GONE;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_OK;
 import static java.net.HttpURLConnection.HTTP_PRECON_FAILED;
+import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
@@ -12,6 +13,7 @@ import io.quorate.transport.common.PeerRejectedException;
 import io.quorate.transport.common.PeerUrls;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.ProtocolException;
 import java.util.List;
 
@@ -110,7 +112,8 @@ final class PeerHeaders {
             case CLUSTER_ID_MISMATCH -> "cluster ID mismatch";
             case MEMBER_ID_MISMATCH -> "to field mismatch";
             case REMOVED -> "removed member";
-            case INCOMPATIBLE_VERSION, OTHER_TRANSPORT -> "incompatible version";
+            case INCOMPATIBLE_VERSION -> "incompatible version";
+            case OTHER_TRANSPORT -> "the member does not accept this protocol from the sender now";
         };
     }
 
@@ -129,12 +132,13 @@ final class PeerHeaders {
         if (response.header(CLUSTER_ID_HEADER).isEmpty()) {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
-                    "the server at %s responded with \"%s\" and does not speak etcd's peer protocol; start all members of a cluster with the same --transport, and check the peer URL and its scheme"
+                    "the server at %s responded with \"%s\" and does not speak etcd's peer protocol; check the peer URL and its scheme, and start all members with the same --transport or install the rafthttp plugin on each"
                             .formatted(url, response.startLine()));
         }
         requireSameClusterAndMajorVersion(context, response);
         switch (response.status()) {
             case HTTP_OK, HTTP_NOT_FOUND -> {}
+            case HTTP_UNAVAILABLE -> throw new ConnectException(body.readText());
             case HTTP_GONE ->
                     throw new PeerRejectedException(
                             RejectionReason.REMOVED,

@@ -1,5 +1,8 @@
 package io.quorate.transport.rafthttp;
 
+import static java.lang.System.Logger.Level.DEBUG;
+
+import io.quorate.spi.transport.HttpConnection;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
@@ -8,19 +11,24 @@ import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.GuardedHandler;
 import io.quorate.transport.common.InboundSockets;
+import io.quorate.transport.common.InboundSockets.Role;
 import io.quorate.transport.common.PeerListeners;
-import io.quorate.transport.common.ReceiveLimit;
+import io.quorate.transport.common.PeerTls;
 import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * A transport that speaks etcd's HTTP/1.1 peer protocol. Unlike in the other transports, the
@@ -37,6 +45,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * </pre>
  */
 final class RaftHttpTransport implements Transport {
+    private static final System.Logger LOG = System.getLogger("io.quorate.transport.rafthttp");
+
     private final TransportContext context;
     private final PeerListeners listeners;
     private final Map<Long, RemotePeer> remotePeers = new ConcurrentHashMap<>();
@@ -53,17 +63,45 @@ final class RaftHttpTransport implements Transport {
                         settings,
                         new GuardedHandler(handler),
                         new SocketDeadlines(),
-                        new ReceiveLimit(env.maxReceiveBytes(), settings.idleTimeout()));
-        listeners.accept(this::serve);
+                        settings.receiveLimit(env));
+        listeners.accept((socket, secure) ->
+                inboundSockets.serve(socket, onRole -> accept(socket, secure, onRole)));
     }
 
-    private void serve(Socket socket, boolean secure) {
-        inboundSockets.serve(
-                socket,
-                onRole ->
-                        new InboundHttpConnection(
-                                        context, socket, secure, this::findRemotePeer, onRole)
-                                .run());
+    private void accept(Socket rawSocket, boolean secure, Consumer<Role> onRole) {
+        Duration timeout = context.settings().connectTimeout().multipliedBy(2);
+        try (rawSocket) {
+            Socket socket;
+            try (var _ = context.deadlines().closeAfter(rawSocket, timeout)) {
+                rawSocket.setTcpNoDelay(true);
+                socket = secure ? PeerTls.accept(context.env(), rawSocket) : rawSocket;
+            }
+            serve(rawSocket, socket, socket.getInputStream(), onRole);
+        } catch (IOException e) {
+            LOG.log(
+                    DEBUG,
+                    () -> "connection from " + rawSocket.getRemoteSocketAddress() + " ended: " + e);
+        }
+    }
+
+    @Override
+    public void serve(HttpConnection connection) throws IOException {
+        serve(
+                connection.rawSocket(),
+                connection.socket(),
+                connection.in(),
+                role -> {
+                    if (role == Role.PEER) connection.onPeerAdmitted().run();
+                });
+    }
+
+    private void serve(Socket rawSocket, Socket socket, InputStream in, Consumer<Role> onRole)
+            throws IOException {
+        try (var connection = new PeerConnection(context, rawSocket, socket, in)) {
+            new InboundHttpConnection(
+                            context, rawSocket, socket, connection, this::findRemotePeer, onRole)
+                    .serve();
+        }
     }
 
     private Optional<RemotePeer> findRemotePeer(long memberId) {

@@ -28,6 +28,11 @@ public final class RaftHttpTransportProvider implements TransportProvider {
     }
 
     @Override
+    public boolean supportsUnixSockets() {
+        return true;
+    }
+
+    @Override
     public boolean supportsEtcdPeers() {
         return true;
     }

@@ -46,7 +46,7 @@ final class RemotePeer {
     RemotePeer(TransportContext context, Peer peer) {
         this.context = context;
         this.peer = peer;
-        this.urls = PeerUrls.dialableUrls(peer, false);
+        this.urls = PeerUrls.dialableUrls(peer);
         this.peerId = peer.memberId();
         this.pipeline = new Pipeline(context, peerId, this::onConnected, this::onFailure);
         this.readerDialers =

@@ -69,9 +69,9 @@ final class PluginFlags {
                             "tcp",
                             "",
                             Support.SUPPORTED,
-                            "Transport plugin for peer traffic: tcp, http2, or rafthttp for a"
-                                    + " cluster that includes upstream etcd members. All members"
-                                    + " must use the same transport.",
+                            "Transport plugin for peer traffic: tcp, http2 or rafthttp. With peers"
+                                    + " that use another transport or run etcd, the member falls"
+                                    + " back to rafthttp.",
                             ""),
                     ServerFlag.of(
                             "transport-setting",

@@ -359,30 +359,6 @@ final class ClusterIT {
         return "--storage-state=" + plugin;
     }
 
-    @Test
-    void transportMismatchIsLoggedAndMajorityServes() {
-        Cluster cluster =
-                new Cluster(members, Binaries.quorate())
-                        .withMember("a")
-                        .withMember("b", "--transport=http2")
-                        .withMember("c")
-                        .configureInitialCluster();
-        Member mismatchedMember = cluster.member("b");
-        CompletableFuture<String> mismatchLogged =
-                mismatchedMember.whenLogged("with the same --transport");
-        CompletableFuture<String> peerLogged =
-                cluster.member("a").whenLogged("with the same --transport");
-        CompletableFuture<String> aReady = cluster.member("a").whenReady();
-        CompletableFuture<String> cReady = cluster.member("c").whenReady();
-        for (String name : new String[] {"a", "b", "c"}) cluster.member(name).launch();
-        cluster.member("a").await(aReady);
-        cluster.member("c").await(cReady);
-        mismatchedMember.await(mismatchLogged);
-        cluster.member("a").await(peerLogged);
-        cluster.putAt(cluster.member("a"), "key", "value");
-        assertEquals("value", cluster.get(cluster.member("c"), "key"));
-    }
-
     private static int countMatches(String pattern, String text) {
         return (int) Pattern.compile(pattern).matcher(text).results().count();
     }

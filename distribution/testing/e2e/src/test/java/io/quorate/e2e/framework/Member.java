@@ -112,6 +112,12 @@ public final class Member {
         return this;
     }
 
+    /** Removes the flags that start with a prefix from subsequent starts. */
+    public Member removeFlags(String prefix) {
+        flags.removeIf(flag -> flag.startsWith(prefix));
+        return this;
+    }
+
     /** Sets an environment variable for subsequent starts. */
     public Member withEnv(String variable, String value) {
         environment.put(variable, value);

@@ -93,8 +93,15 @@ class PluginsIT {
         }
         cluster.start();
         cluster.put("by", "Hazelcast");
-        cluster.awaitLeader().kill();
+        Member killedMember = cluster.awaitLeader();
+        killedMember.kill();
         cluster.put("again", "yes");
+        cluster.awaitSameHash();
+
+        // A rolling change: the quorum consists of one member with each transport.
+        killedMember.removeFlags("--transport").addFlags("--transport=http2").start();
+        cluster.anyMemberExcept(killedMember).stop();
+        cluster.put("mixed", "yes");
         cluster.awaitSameHash();
     }
 

@@ -149,8 +149,10 @@ final class NodeModule {
             ClusterSettings cluster,
             Stores stores,
             MetricRegistry metrics,
+            PeerNetwork network,
             ServerLifecycle lifecycle) {
         Node node = Node.start(config, cluster, stores.log(), stores.state(), metrics, lifecycle);
+        network.nodeStarted(node);
         lifecycle.nodeStarted(node);
         return node;
     }

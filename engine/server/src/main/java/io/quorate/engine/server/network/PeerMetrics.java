@@ -9,6 +9,7 @@ import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.spi.transport.TransportMetrics;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +35,9 @@ final class PeerMetrics implements TransportMetrics {
     private final Map<Long, Counter> receivedBytesByPeer = new ConcurrentHashMap<>();
 
     private final Set<Long> labeledPeers = ConcurrentHashMap.newKeySet();
+
+    // Guarded by this. A peer has two connections while it changes its transport.
+    private final Map<Long, Integer> connectionsByPeer = new HashMap<>();
 
     PeerMetrics(MetricRegistry metrics, long memberId) {
         this.metrics = metrics;
@@ -98,14 +102,17 @@ final class PeerMetrics implements TransportMetrics {
     }
 
     @Override
-    public void connected(long to) {
+    public synchronized void connected(long to) {
+        if (connectionsByPeer.merge(to, 1, Integer::sum) > 1) return;
         setActiveConnections(to, 1);
         LOG.log(INFO, "peer became active", LogFields.of("peer-id", hex(to)));
         LOG.log(INFO, "established TCP streaming connection with remote peer", streamFields(to));
     }
 
     @Override
-    public void disconnected(long to) {
+    public synchronized void disconnected(long to) {
+        connectionsByPeer.computeIfPresent(to, (id, count) -> count == 1 ? null : count - 1);
+        if (connectionsByPeer.containsKey(to)) return;
         setActiveConnections(to, 0);
         LOG.log(WARNING, "lost TCP streaming connection with remote peer", streamFields(to));
         metrics.counter(
@@ -120,6 +127,15 @@ final class PeerMetrics implements TransportMetrics {
 
     private Map<String, Object> streamFields(long peer) {
         return LogFields.of("local-member-id", localId, "remote-peer-id", hex(peer));
+    }
+
+    /** Records the number of peers for which the member has fallen back to {@code rafthttp}. */
+    void setFallbackPeers(int count) {
+        metrics.gauge(
+                        "quorate_network_fallback_peers",
+                        "The number of peers that are reached with rafthttp because they use"
+                                + " another transport.")
+                .set(count);
     }
 
     private void setActiveConnections(long peer, int connections) {

@@ -5,6 +5,7 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.TlsContexts;
+import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
@@ -19,6 +20,7 @@ import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
+import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
@@ -26,19 +28,29 @@ import io.quorate.spi.transport.TransportTls;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import javax.net.ssl.SSLSocketFactory;
 
-/** Connects the node to the configured transport plugin, which owns the peer listeners. */
+/**
+ * Connects the node to the configured transport plugin, which owns the peer listeners, and to
+ * {@code rafthttp} for the peers that use another transport.
+ */
 @Singleton
 public final class PeerNetwork implements TransportFactory {
+    private static final String FALLBACK_TRANSPORT = "rafthttp";
+
     private final TransportProvider provider;
+    private final Optional<TransportProvider> fallbackProvider;
     private final Map<String, String> settings;
     private final List<MemberUrl> listenUrls;
     private final List<MemberUrl> tcpUrls;
@@ -54,6 +66,8 @@ public final class PeerNetwork implements TransportFactory {
     private final MemoryBudget memory;
     // Set once, by the thread that starts the node.
     private List<InetSocketAddress> boundAddresses = List.of();
+    private volatile @Nullable Node node;
+    private volatile @Nullable Transport transport;
 
     /**
      * Creates the network without opening the transport.
@@ -70,6 +84,10 @@ public final class PeerNetwork implements TransportFactory {
             MetricRegistry metrics,
             PeerHttpServer httpFallback) {
         this.provider = plugins.transport(config.cluster().transport());
+        this.fallbackProvider =
+                provider.supportsEtcdPeers()
+                        ? Optional.empty()
+                        : plugins.findTransport(FALLBACK_TRANSPORT);
         this.settings = config.cluster().settings();
         this.listenUrls = config.addresses().listenPeer();
         this.tcpUrls = listenUrls.stream().filter(url -> !url.isUnixSocket()).toList();
@@ -103,14 +121,45 @@ public final class PeerNetwork implements TransportFactory {
 
     @Override
     public Transport open(long clusterId, Peer self, PeerHandler handler) {
-        Transport transport =
-                PluginCalls.run(
-                        "transport",
-                        provider,
-                        "serve " + String.join(",", MemberUrl.toStrings(listenUrls)),
-                        () -> provider.open(new Env(clusterId, self), handler));
-        boundAddresses = transport.addresses();
-        return transport;
+        var peerMetrics = new PeerMetrics(metrics, self.memberId());
+        peerMetrics.setFallbackPeers(0);
+        var opener = new Opener(clusterId, self, peerMetrics);
+        Transport openedTransport =
+                fallbackProvider.isEmpty()
+                        ? opener.openPreferred(handler, httpFallback)
+                        : new FallbackTransport(
+                                opener::openPreferred,
+                                opener::openFallback,
+                                handler,
+                                httpFallback,
+                                this::admitsUnknownPeer,
+                                peerMetrics::setFallbackPeers);
+        boundAddresses = openedTransport.addresses();
+        transport = openedTransport;
+        return openedTransport;
+    }
+
+    @Override
+    public boolean usesEtcdProtocol(long peerId) {
+        return transport instanceof FallbackTransport withFallback
+                ? withFallback.usesFallback(peerId)
+                : supportsEtcdPeers();
+    }
+
+    /** Sets the node that has opened the transport. */
+    public void nodeStarted(Node startedNode) {
+        node = startedNode;
+    }
+
+    /**
+     * Returns whether to consider a fallback connection from a member that is not a peer. A member
+     * learns of new members from its leader, so it needs such a connection only while it has none.
+     * A removed member must learn of its removal.
+     */
+    private boolean admitsUnknownPeer(long memberId) {
+        Node startedNode = node;
+        return startedNode != null
+                && (startedNode.leader() == 0 || startedNode.state().isRemovedMember(memberId));
     }
 
     @Override
@@ -141,25 +190,63 @@ public final class PeerNetwork implements TransportFactory {
         return Stream.concat(tcpAddresses, unixUrls.stream().map(MemberUrl::hostPort)).toList();
     }
 
-    private final class Env implements TransportEnv {
+    /** Opens the transport plugins for one member. */
+    private final class Opener {
         private final long clusterId;
         private final Peer self;
         private final TransportMetrics transportMetrics;
+        // Guarded by this.
+        private final Map<Class<?>, Object> sharedInstances = new HashMap<>();
 
-        Env(long clusterId, Peer self) {
+        Opener(long clusterId, Peer self, TransportMetrics transportMetrics) {
             this.clusterId = clusterId;
             this.self = self;
-            this.transportMetrics = new PeerMetrics(metrics, self.memberId());
+            this.transportMetrics = transportMetrics;
+        }
+
+        Transport openPreferred(TransportHandler handler, HttpFallback http) {
+            return open(provider, new Env(this, provider, true, http), handler);
+        }
+
+        Transport openFallback(TransportHandler handler) {
+            TransportProvider plugin = fallbackProvider.orElseThrow();
+            return open(plugin, new Env(this, plugin, false, httpFallback), handler);
+        }
+
+        synchronized <T> T shared(Class<T> type, Supplier<T> factory) {
+            return type.cast(sharedInstances.computeIfAbsent(type, absent -> factory.get()));
+        }
+
+        private Transport open(TransportProvider plugin, Env env, TransportHandler handler) {
+            return PluginCalls.run(
+                    "transport",
+                    plugin,
+                    "serve " + String.join(",", MemberUrl.toStrings(listenUrls)),
+                    () -> plugin.open(env, handler));
+        }
+    }
+
+    private final class Env implements TransportEnv {
+        private final Opener opener;
+        private final TransportProvider plugin;
+        private final boolean isPreferred;
+        private final HttpFallback http;
+
+        Env(Opener opener, TransportProvider plugin, boolean isPreferred, HttpFallback http) {
+            this.opener = opener;
+            this.plugin = plugin;
+            this.isPreferred = isPreferred;
+            this.http = http;
         }
 
         @Override
         public long clusterId() {
-            return clusterId;
+            return opener.clusterId;
         }
 
         @Override
         public Peer self() {
-            return self;
+            return opener.self;
         }
 
         @Override
@@ -184,12 +271,12 @@ public final class PeerNetwork implements TransportFactory {
 
         @Override
         public List<InetSocketAddress> listenAddresses() {
-            return tcpUrls.stream().map(MemberUrl::address).toList();
+            return isPreferred ? tcpUrls.stream().map(MemberUrl::address).toList() : List.of();
         }
 
         @Override
         public List<String> unixListenUrls() {
-            return MemberUrl.toStrings(unixUrls);
+            return isPreferred ? MemberUrl.toStrings(unixUrls) : List.of();
         }
 
         @Override
@@ -198,8 +285,13 @@ public final class PeerNetwork implements TransportFactory {
         }
 
         @Override
+        public <T> T shared(Class<T> type, Supplier<T> factory) {
+            return opener.shared(type, factory);
+        }
+
+        @Override
         public Settings settings() {
-            return new Settings("transport " + provider.name(), settings);
+            return new Settings("transport " + plugin.name(), isPreferred ? settings : Map.of());
         }
 
         @Override
@@ -214,12 +306,12 @@ public final class PeerNetwork implements TransportFactory {
 
         @Override
         public TransportMetrics metrics() {
-            return transportMetrics;
+            return opener.transportMetrics;
         }
 
         @Override
         public Optional<HttpFallback> httpFallback() {
-            return Optional.of(httpFallback);
+            return Optional.of(http);
         }
     }
 }

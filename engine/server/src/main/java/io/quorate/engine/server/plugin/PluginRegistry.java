@@ -208,6 +208,13 @@ public final class PluginRegistry {
         return transportCatalog.find(name);
     }
 
+    /** Returns a transport plugin by name, or empty if it is not installed. */
+    public Optional<TransportProvider> findTransport(String name) {
+        return transportCatalog.all().stream()
+                .filter(plugin -> plugin.name().equals(name))
+                .findAny();
+    }
+
     /**
      * Returns a discovery plugin by name.
      *

@@ -35,12 +35,12 @@ import javax.net.ssl.SSLException;
 final class UnixPeersIT extends ClusterTestBase {
     /** Joining and lease queries use the peer HTTP endpoints rather than Raft messages. */
     @ParameterizedTest
-    @CsvSource({"unix, tcp", "unixs, tcp", "unixs, http2"})
+    @CsvSource({"unix, tcp, tcp", "unixs, tcp, tcp", "unixs, http2, http2", "unixs, http2, tcp"})
     @Tag("HT-24")
     @Tag("TL-17")
-    void memberJoinsReplicatesAndForwardsLeaseQueries(String scheme, String transportPlugin)
-            throws Exception {
-        transport = transportPlugin;
+    void memberJoinsReplicatesAndForwardsLeaseQueries(
+            String scheme, String firstTransport, String secondTransport) throws Exception {
+        transport = firstTransport;
         Path firstSocketFile = directory.resolve("localhost:1");
         peerUrlsByName.put("a", MemberUrl.parse(scheme + "://" + firstSocketFile));
         EtcdServer first = startAndAwaitReady("a", false);
@@ -51,6 +51,7 @@ final class UnixPeersIT extends ClusterTestBase {
         peerUrlsByName.put("b", MemberUrl.parse(scheme + "://" + directory.resolve("localhost:2")));
         retryChange(() -> addMember(first, peerUrlsByName.get("b").text()));
 
+        transport = secondTransport;
         EtcdServer second = startAndAwaitReady("b", true);
         put(second, "k", "v");
 

@@ -47,6 +47,7 @@ class PluginRegistryTest {
                         "storage (log, state) xodus",
                         "transport acme",
                         "transport http2",
+                        "transport rafthttp",
                         "transport tcp",
                         "discovery dns",
                         "discovery static",

@@ -59,7 +59,7 @@ public final class FramedTransport implements Transport {
         this.handler = guardedHandler;
         this.listeners = listeners;
         this.inboundSockets = new InboundSockets(settings.maxIncoming());
-        this.receiveLimit = new ReceiveLimit(env.maxReceiveBytes(), settings.idleTimeout());
+        this.receiveLimit = settings.receiveLimit(env);
         this.dialer = new PeerDialer(env, settings, deadlines, pipeFactory);
     }
 

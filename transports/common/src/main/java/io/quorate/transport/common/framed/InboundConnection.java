@@ -3,6 +3,7 @@ package io.quorate.transport.common.framed;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.spi.transport.HttpConnection;
 import io.quorate.spi.transport.HttpFallback;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.TransportEnv;
@@ -17,6 +18,7 @@ import io.quorate.transport.common.TransportSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -103,7 +105,8 @@ final class InboundConnection implements AutoCloseable {
                                             socket.getOutputStream()));
                     handshake = acceptHandshake(connection);
                 } else if (isAnotherTransport(prefix)) {
-                    socket.getOutputStream().write(pipeFactory.mismatchResponse());
+                    rejectAnotherTransport(socket);
+                    return;
                 }
             }
             if (handshake.isPresent()) {
@@ -111,7 +114,7 @@ final class InboundConnection implements AutoCloseable {
                 serve(requireNonNull(connection), handshake.get());
             } else if (connection == null) {
                 onRole.accept(Role.HTTP_CLIENT);
-                serveOtherProtocol(prefix, socket);
+                serveOtherProtocol(prefix, socket, onRole);
             }
         } catch (IOException e) {
             onFailure(e);
@@ -144,32 +147,36 @@ final class InboundConnection implements AutoCloseable {
         return Stream.concat(Stream.of("http/1.1"), protocols.stream()).toArray(String[]::new);
     }
 
-    private void serveOtherProtocol(byte[] prefix, Socket socket) throws IOException {
-        if (prefix.length < PipeFactory.PREFIX_BYTES) return;
-        Optional<HttpFallback> httpFallback = env.httpFallback();
-        if (isAnotherTransport(prefix)) {
-            reportTransportMismatch(
-                    "speaks %s, but this member uses the transport \"%s\"; start all members of a cluster with the same --transport"
-                            .formatted(
-                                    FrameCodec.isPrefacePrefix(prefix)
-                                            ? "the protocol of \"tcp\""
-                                            : "HTTP/2",
-                                    pipeFactory.name()));
-        } else if (prefix[0] == TLS_HANDSHAKE) {
-            reportTransportMismatch(
-                    "uses TLS, but this member listens without it; use the same scheme (http or"
-                            + " https) in all peer URLs");
-        } else if (isHttp1Prefix(prefix) && httpFallback.isPresent()) {
-            rawSocket.setSoTimeout(0);
-            httpFallback.get().serve(withPrefix(prefix, socket), socket.getOutputStream());
-        }
+    /**
+     * Leaves the report to the dialing member, which may fall back to another transport. Waits for
+     * it to close first, because a connection reset would hide the response.
+     */
+    private void rejectAnotherTransport(Socket socket) throws IOException {
+        socket.getOutputStream().write(pipeFactory.mismatchResponse());
+        socket.shutdownOutput();
+        socket.getInputStream().transferTo(OutputStream.nullOutputStream());
     }
 
-    private void reportTransportMismatch(String detail) {
-        handler.onRejected(
-                0,
-                RejectionReason.OTHER_TRANSPORT,
-                "the client at " + rawSocket.getRemoteSocketAddress() + " " + detail);
+    private void serveOtherProtocol(byte[] prefix, Socket socket, Consumer<Role> onRole)
+            throws IOException {
+        if (prefix.length < PipeFactory.PREFIX_BYTES) return;
+        Optional<HttpFallback> httpFallback = env.httpFallback();
+        if (prefix[0] == TLS_HANDSHAKE) {
+            handler.onRejected(
+                    0,
+                    RejectionReason.OTHER_TRANSPORT,
+                    "the client at %s uses TLS, but this member listens without it; use the same scheme (http or https) in all peer URLs"
+                            .formatted(rawSocket.getRemoteSocketAddress()));
+        } else if (isHttp1Prefix(prefix) && httpFallback.isPresent()) {
+            rawSocket.setSoTimeout(0);
+            var connection =
+                    new HttpConnection(
+                            rawSocket,
+                            socket,
+                            withPrefix(prefix, socket),
+                            () -> onRole.accept(Role.PEER));
+            httpFallback.get().serve(connection);
+        }
     }
 
     private boolean isAnotherTransport(byte[] prefix) {

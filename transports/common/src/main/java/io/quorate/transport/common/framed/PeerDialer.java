@@ -71,7 +71,7 @@ final class PeerDialer {
             }
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
-                    "the server at %s does not speak the protocol of the transport \"%s\"; start all members of a cluster with the same --transport (rafthttp if there are etcd members), and check the peer URL"
+                    "the server at %s does not speak the protocol of the transport \"%s\"; check the peer URL, and start all members with the same --transport or install the rafthttp plugin on each"
                             .formatted(url, pipeFactory.name()));
         } finally {
             if (!succeeded) rawSocket.close();

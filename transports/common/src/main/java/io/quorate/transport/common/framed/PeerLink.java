@@ -86,7 +86,7 @@ final class PeerLink {
             TransportHandler handler,
             PeerDialer dialer) {
         this.peer = peer;
-        this.urls = PeerUrls.dialableUrls(peer, true);
+        this.urls = PeerUrls.dialableUrls(peer);
         this.env = env;
         this.settings = settings;
         this.handler = handler;

@@ -127,8 +127,8 @@ final class MigrationCheck {
     }
 
     /**
-     * Returns a problem description if the peer URL is one that etcd accepts but {@code rafthttp}
-     * cannot dial.
+     * Returns a problem description if the peer URL is one that etcd accepts but Quorate does not
+     * support in a mixed cluster.
      */
     static Optional<String> findPeerUrlProblem(String url) {
         if (MemberUrl.tryParse(url).filter(parsedUrl -> !parsedUrl.isUnixSocket()).isPresent()) {

@@ -1,0 +1,127 @@
+package io.quorate.engine.server.network;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.TlsLayer;
+import io.quorate.engine.server.ClusterTestBase;
+import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.config.ServerConfig.Cluster;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/** Tests clusters whose members prefer different transports. */
+final class TransportChangeIT extends ClusterTestBase {
+    private static final long UNKNOWN_MEMBER_ID = 0xabc;
+
+    private final Map<String, EtcdServer> servers = new TreeMap<>();
+
+    /** Each write needs the member that has just been changed, because the next one is down. */
+    @Test
+    void quorumSurvivesRollingChanges() throws Exception {
+        startCluster("tcp", "tcp", "tcp");
+        for (String target : List.of("http2", "rafthttp", "tcp")) {
+            for (String name : List.of("a", "b", "c")) {
+                servers.remove(name).close();
+                String value = target + " on " + name;
+                put(servers.values().iterator().next(), "key", value);
+                start(name, target).ready().get(60, TimeUnit.SECONDS);
+                assertEquals(value, get(servers.get(name), "key"));
+            }
+        }
+
+        for (EtcdServer server : servers.values()) await(() -> fallbackPeers(server) == 0);
+        assertEquals(503, requestStream("c", servers.get("a").node().memberId()));
+        put(servers.get("a"), "key", "done");
+        assertEquals("done", get(servers.get("c"), "key"));
+    }
+
+    @Test
+    void fallbackIsUsedOnlyForPeersWithAnotherTransport() throws Exception {
+        startCluster("tcp", "tcp", "http2");
+        EtcdServer a = servers.get("a");
+        EtcdServer c = servers.get("c");
+        await(() -> fallbackPeers(a) == 1 && fallbackPeers(c) == 2);
+
+        await(() -> requestStream("a", servers.get("b").node().memberId()) == 503);
+        await(() -> requestStream("a", UNKNOWN_MEMBER_ID) == 503);
+        assertEquals(200, requestStream("a", c.node().memberId()));
+
+        long removedId = c.node().memberId();
+        servers.remove("c").close();
+        retryChange(() -> removeMember(a, removedId));
+        await(() -> fallbackPeers(a) == 0);
+        assertEquals(410, requestStream("a", removedId));
+    }
+
+    /** Its leader may be a member that was added while this one was down. */
+    @Test
+    void memberWithoutLeaderAdmitsUnknownMember() throws Exception {
+        reservePeerUrl("a");
+        reservePeerUrl("b");
+        start("a", "tcp");
+
+        assertEquals(200, requestStream("a", UNKNOWN_MEMBER_ID));
+    }
+
+    private void startCluster(String first, String second, String third) throws Exception {
+        for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
+        start("a", first);
+        start("b", second);
+        start("c", third);
+        for (EtcdServer server : servers.values()) server.ready().get(60, TimeUnit.SECONDS);
+    }
+
+    private EtcdServer start(String name, String transportPlugin) {
+        transport = transportPlugin;
+        EtcdServer server = start(config(name, name, false, Cluster.DEFAULT));
+        servers.put(name, server);
+        return server;
+    }
+
+    /** Requests a stream in etcd's peer protocol, and returns the status of the response. */
+    private int requestStream(String name, long senderId) throws IOException {
+        String request =
+                """
+                GET /raft/stream/message/%1$x HTTP/1.1\r
+                X-Etcd-Cluster-ID: %2$x\r
+                X-Server-From: %1$x\r
+                X-Server-Version: 3.7.0\r
+                X-PeerURLs: http://127.0.0.1:1\r
+                \r
+                """
+                        .formatted(senderId, servers.get(name).node().clusterId());
+        try (var socket = new Socket("127.0.0.1", peerUrlsByName.get(name).port())) {
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            var in = new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII);
+            return Integer.parseInt(new BufferedReader(in).readLine().substring(9, 12));
+        }
+    }
+
+    private static int fallbackPeers(EtcdServer server) throws IOException {
+        Duration timeout = Duration.ofSeconds(60);
+        String prefix = "quorate_network_fallback_peers ";
+        try (var client = new HttpClient(TlsLayer.DEFAULT, timeout, 1)) {
+            Request request = Request.of("GET", "/metrics", timeout);
+            byte[] body = client.send(server.clientUrls().getFirst(), request).body();
+            return new String(body, StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> line.startsWith(prefix))
+                    .mapToInt(line -> Integer.parseInt(line.substring(prefix.length())))
+                    .findAny()
+                    .orElseThrow();
+        }
+    }
+}
