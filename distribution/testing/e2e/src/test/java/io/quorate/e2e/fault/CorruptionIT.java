@@ -151,7 +151,7 @@ final class CorruptionIT {
         List<Path> files = new ArrayList<>();
         try (Stream<Path> paths = Files.walk(directory)) {
             for (Path file : paths.filter(Files::isRegularFile).sorted().toList()) {
-                if (Files.size(file) > 0) files.add(file);
+                if (Files.size(file) > 0 && !file.endsWith("README")) files.add(file);
             }
         }
         while (true) {
