@@ -64,12 +64,33 @@ final class DataDirectoryIT {
         String walFlag = "--wal-dir=" + member.dataDir().resolve("member/wal");
         member.addFlags(walFlag).start();
         assertEquals("value", etcdctl(member, "get", "key", "--print-value-only"));
-        String url = "http://" + member.endpoint().replace("http://", "") + "/v2/keys/foo";
-        run(Path.of("curl"), "-fsS", "--noproxy", "*", "-XPUT", "-dvalue=bar", url);
+        String endpoint = "--endpoints=http://" + member.endpoint().replace("http://", "");
+        List<String> set =
+                List.of(Binaries.etcdctl34().toString(), endpoint, "--timeout=60s", "--total-timeout=60s", "set", "foo", "bar");
+        assertEquals("bar", Exec.run(set, Map.of("ETCDCTL_API", "2"), "").stdout().strip());
         member.stop();
-        run(Binaries.quorateEtcdctl(), "migrate", dataFlag, walFlag);
+        run(Binaries.quorateEtcdctl(), endpoint, "migrate", dataFlag, walFlag);
         member.start();
         assertEquals("bar", etcdctl(member, "get", "/foo", "--print-value-only"));
+    }
+
+    @Test
+    void offlineCopiesKeepThePluginsOfTheirSource() throws IOException {
+        Member source = members.start("a", Binaries.quorate(), "--storage-log=xodus");
+        source.stop();
+        String dataDir = source.dataDir().toString();
+        Path copy = source.directory().resolve("copy");
+        run(Binaries.quorateEtcdutl(), "migrate", "--data-dir=" + dataDir, "--into=" + copy, "--storage-state=xodus");
+        assertEquals(
+                "format=2\nstorage-log=xodus\nstorage-state=xodus\ntransport=tcp\n",
+                Files.readString(copy.resolve("member/descriptor")));
+
+        Path backup = source.directory().resolve("backup");
+        List<String> restore =
+                List.of(Binaries.quorateEtcdutl().toString(), "snapshot", "restore", dataDir, "--data-dir=" + backup);
+        String advice = Exec.run(restore, Map.of(), "").stderr().split("\"etcdutl |\"")[1];
+        run(Binaries.quorateEtcdutl(), advice.split(" "));
+        assertTrue(Files.readString(backup.resolve("member/log/STAMP")).contains("xodus"));
     }
 
     private void assertEtcdRefuses(Path directory, String... flags) {

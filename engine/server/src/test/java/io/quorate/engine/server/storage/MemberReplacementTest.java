@@ -93,6 +93,8 @@ class MemberReplacementTest {
                 assertThrows(ConfigException.class, () -> MemberLock.acquire(layout(crash, null)))
                         .getMessage();
         assertTrue(message.contains("use the same --wal-dir"), message);
+        assertThrows(
+                ConfigException.class, () -> DataDirectory.requireQuorateFormat(crash.resolve("data")));
         assertEquals(before, files(crash));
         MemberLock.acquire(layout(crash, "wal")).close();
         assertEquals(files(root), files(crash));
