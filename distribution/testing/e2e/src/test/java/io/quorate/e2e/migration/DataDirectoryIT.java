@@ -66,7 +66,14 @@ final class DataDirectoryIT {
         assertEquals("value", etcdctl(member, "get", "key", "--print-value-only"));
         String endpoint = "--endpoints=http://" + member.endpoint().replace("http://", "");
         List<String> set =
-                List.of(Binaries.etcdctl34().toString(), endpoint, "--timeout=60s", "--total-timeout=60s", "set", "foo", "bar");
+                List.of(
+                        Binaries.etcdctl34().toString(),
+                        endpoint,
+                        "--timeout=60s",
+                        "--total-timeout=60s",
+                        "set",
+                        "foo",
+                        "bar");
         assertEquals("bar", Exec.run(set, Map.of("ETCDCTL_API", "2"), "").stdout().strip());
         member.stop();
         run(Binaries.quorateEtcdctl(), endpoint, "migrate", dataFlag, walFlag);
@@ -80,14 +87,24 @@ final class DataDirectoryIT {
         source.stop();
         String dataDir = source.dataDir().toString();
         Path copy = source.directory().resolve("copy");
-        run(Binaries.quorateEtcdutl(), "migrate", "--data-dir=" + dataDir, "--into=" + copy, "--storage-state=xodus");
+        run(
+                Binaries.quorateEtcdutl(),
+                "migrate",
+                "--data-dir=" + dataDir,
+                "--into=" + copy,
+                "--storage-state=xodus");
         assertEquals(
                 "format=2\nstorage-log=xodus\nstorage-state=xodus\ntransport=tcp\n",
                 Files.readString(copy.resolve("member/descriptor")));
 
         Path backup = source.directory().resolve("backup");
         List<String> restore =
-                List.of(Binaries.quorateEtcdutl().toString(), "snapshot", "restore", dataDir, "--data-dir=" + backup);
+                List.of(
+                        Binaries.quorateEtcdutl().toString(),
+                        "snapshot",
+                        "restore",
+                        dataDir,
+                        "--data-dir=" + backup);
         String advice = Exec.run(restore, Map.of(), "").stderr().split("\"etcdutl |\"")[1];
         run(Binaries.quorateEtcdutl(), advice.split(" "));
         assertTrue(Files.readString(backup.resolve("member/log/STAMP")).contains("xodus"));

@@ -94,7 +94,8 @@ class MemberReplacementTest {
                         .getMessage();
         assertTrue(message.contains("use the same --wal-dir"), message);
         assertThrows(
-                ConfigException.class, () -> DataDirectory.requireQuorateFormat(crash.resolve("data")));
+                ConfigException.class,
+                () -> DataDirectory.requireQuorateFormat(crash.resolve("data")));
         assertEquals(before, files(crash));
         MemberLock.acquire(layout(crash, "wal")).close();
         assertEquals(files(root), files(crash));
