@@ -155,7 +155,8 @@ class BackpressureTest {
     @Test
     void deleteThatWouldWaitForDiskSpaceIsRejected() {
         var store = new SimulatedStore();
-        try (var member = new TestMember(TestMember.CONFIG.with(memory), log, store).awaitReady()) {
+        var config = TestMember.CONFIG.with(MemoryBudget.ofHeap(4 * HEAP_BYTES));
+        try (var member = new TestMember(config, log, store).awaitReady()) {
             await(member.node.propose(new Command.LeaseGrant(7, 3600)));
             for (int i = 0; i < 20; i++) {
                 await(
