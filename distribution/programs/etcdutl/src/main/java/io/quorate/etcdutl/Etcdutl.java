@@ -33,6 +33,7 @@ final class Etcdutl {
                                 DefragCommand.command(installation),
                                 HashKvCommand.command(installation),
                                 MigrateCommand.command(installation),
+                                RollbackCommand.command(installation),
                                 SnapshotCommands.command(installation),
                                 Command.leaf(
                                         "version",

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.e2e.cli.StartupErrorIT;
 import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -163,6 +164,33 @@ final class InterruptedCommandIT {
                                     target.dataDir()));
                 },
                 new Fault(FaultKind.KILL, "write */log/*.wal"));
+    }
+
+    @Test
+    void etcdStartsOnlyOnACompletedRollback() throws IOException {
+        Member source = createMember().addFlags("--transport=rafthttp");
+        ReleaseArtifacts.sh(source.directory(), "cp -R \"$1\" data", sourceDataDir);
+        source.start();
+        Cluster.await(() -> source.metric("quorate_cluster_protocol_version") == 0, () -> "");
+        source.stop();
+        runWithFaults(
+                fault -> {
+                    Member etcd = MEMBERS.create("etcd", Binaries.etcd37(), FAST_ELECTION_FLAGS);
+                    ReleaseArtifacts.sh(etcd.directory(), "cp -R \"$1\" data", source.dataDir());
+                    List<String> rollback =
+                            etcdutlCommand("rollback", "--data-dir", etcd.dataDir());
+                    Exec.Result result = run(rollback, fault, etcd.directory());
+                    if (!tryStart(etcd)) {
+                        assertNotEquals(0, result.exitCode());
+                        runSuccessfully(rollback);
+                        etcd.start();
+                    }
+                    assertContainsSourceData(etcd);
+                    etcd.kill();
+                    return wasFaultInjected(result);
+                },
+                new Fault(FaultKind.ENOSPC, "write */db"),
+                new Fault(FaultKind.KILL, "rename */db"));
     }
 
     @Test

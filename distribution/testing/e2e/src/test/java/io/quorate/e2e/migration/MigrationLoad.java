@@ -62,10 +62,12 @@ final class MigrationLoad implements AutoCloseable {
     private volatile boolean stopped;
 
     MigrationLoad(List<Member> members) {
-        client =
-                Client.connect(
-                        ClientConfig.of(members.getFirst().endpoint())
-                                .withCredentials(USER, MixedCluster.PASSWORD));
+        this(members, ClientConfig.of(members.getFirst().endpoint()));
+    }
+
+    /** Starts the load with the TLS settings of {@code config}. */
+    MigrationLoad(List<Member> members, ClientConfig config) {
+        client = Client.connect(config.withCredentials(USER, MixedCluster.PASSWORD));
         useMembers(members);
         leaseKeepAlive = client.leases().keepAlive(retry(() -> client.leases().grant(60)).getID());
         var leasedPut =

@@ -168,6 +168,29 @@ public record Bootstrap(
     }
 
     private static Bootstrap restart(RaftLog log, StateMachine state) {
+        LogIdentity identity = recover(log, state);
+        List<Member> members = state.members();
+        LOG.log(
+                INFO,
+                "restarting local member",
+                LogFields.of(
+                        "cluster-id",
+                        Long.toHexString(identity.clusterId()),
+                        "local-member-id",
+                        Long.toHexString(identity.memberId()),
+                        "commit-index",
+                        Math.max(log.hardState().commit(), state.applied().index())));
+        return new Bootstrap(identity, List.of(), ConfStates.of(members), members);
+    }
+
+    /**
+     * Checks that a used log and a state store belong together, and completes a snapshot
+     * installation that a crash interrupted. On return, the log continues the state.
+     *
+     * @return the identity of the member
+     * @throws StorageException.CorruptionException if the two do not match
+     */
+    public static LogIdentity recover(RaftLog log, StateMachine state) {
         LogPosition applied = state.applied();
         List<Member> members = state.members();
         LogIdentity identity = log.identity();
@@ -197,17 +220,7 @@ public record Bootstrap(
             log.reset(applied.index(), applied.term());
         }
         checkLogContinuesState(log, applied);
-        LOG.log(
-                INFO,
-                "restarting local member",
-                LogFields.of(
-                        "cluster-id",
-                        Long.toHexString(identity.clusterId()),
-                        "local-member-id",
-                        Long.toHexString(identity.memberId()),
-                        "commit-index",
-                        Math.max(log.hardState().commit(), applied.index())));
-        return new Bootstrap(identity, List.of(), ConfStates.of(members), members);
+        return identity;
     }
 
     /**

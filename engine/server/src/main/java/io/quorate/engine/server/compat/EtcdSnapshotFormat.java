@@ -149,14 +149,16 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
 
     @Override
     public void write(ReadView view, OutputStream body) throws IOException {
-        boolean v2InJson = EtcdMembership.fromBuckets(view).releaseLine().hasV2Store();
         OutputStream out = new BufferedOutputStream(body, BUFFER_BYTES);
-        BoltWriter.plan(
-                        v2InJson
-                                ? SnapshotExporter.withoutV2Store(view)
-                                : new SnapshotExporter(view))
-                .writeTo(out);
+        planDatabase(view).writeTo(out);
         out.flush();
+    }
+
+    /** Plans the bbolt file that accompanies {@link #data}. The view must stay open. */
+    public static BoltWriter planDatabase(ReadView view) throws IOException {
+        boolean v2InJson = EtcdMembership.fromBuckets(view).releaseLine().hasV2Store();
+        return BoltWriter.plan(
+                v2InJson ? SnapshotExporter.withoutV2Store(view) : new SnapshotExporter(view));
     }
 
     @Override

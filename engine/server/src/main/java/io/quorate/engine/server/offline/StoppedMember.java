@@ -19,7 +19,11 @@ import java.util.Optional;
  * member cannot start while they are open.
  */
 record StoppedMember(
-        StoragePlugin logPlugin, RaftLog log, StoragePlugin statePlugin, StateStore state)
+        MemberLayout layout,
+        StoragePlugin logPlugin,
+        RaftLog log,
+        StoragePlugin statePlugin,
+        StateStore state)
         implements AutoCloseable {
 
     /**
@@ -32,7 +36,8 @@ record StoppedMember(
     static StoppedMember open(OfflineStores stores, Path dataDir, Optional<Path> walDir)
             throws IOException {
         DataDirectory.requireQuorateFormat(dataDir);
-        Path logDir = new MemberLayout(dataDir, walDir).logDir();
+        var layout = new MemberLayout(dataDir, walDir);
+        Path logDir = layout.logDir();
         Path stateDir = ServerConfig.stateDir(dataDir);
         StoragePlugin logPlugin = stores.detectPlugin(logDir, Part.LOG);
         StoragePlugin statePlugin = stores.detectPlugin(stateDir, Part.STATE);
@@ -40,7 +45,7 @@ record StoppedMember(
             RaftLog log = stores.openLog(logPlugin, logDir);
             try {
                 StateStore state = stores.openState(statePlugin, stateDir);
-                return new StoppedMember(logPlugin, log, statePlugin, state);
+                return new StoppedMember(layout, logPlugin, log, statePlugin, state);
             } catch (RuntimeException | Error e) {
                 log.close();
                 throw e;
@@ -54,9 +59,10 @@ record StoppedMember(
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         try (log) {
             state.close();
         }
+        layout.inheritOwnerOfStores();
     }
 }

@@ -129,6 +129,16 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
         }
     }
 
+    /**
+     * Gives the files of the log and the state store to the owner of the member directory. Opening
+     * a store can create files, even if the caller only reads.
+     */
+    public void inheritOwnerOfStores() throws IOException {
+        for (Path directory : List.of(logDir(), stateDir())) {
+            for (String name : listData(directory)) inheritOwner(directory.resolve(name));
+        }
+    }
+
     static Path canonical(Path path) {
         return path.toAbsolutePath().normalize();
     }
