@@ -6,6 +6,8 @@ import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.formats.datadir.EtcdMember;
 import io.quorate.engine.formats.datadir.V2StoreSnapshot;
 import io.quorate.engine.server.compat.EtcdV2State;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.DiskSpace;
 import io.quorate.engine.server.storage.Progress;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
@@ -46,18 +48,16 @@ final class MemberConverter {
 
     private final EtcdMember member;
     private final StateStore database;
-    private final long databaseBytes;
     private final Optional<EtcdV2State> v2State;
 
     /**
-     * Checks the structure of the database, and recovers the v2 store of etcd 3.5.
+     * Recovers the v2 store if the cluster version has one.
      *
-     * @throws StorageException.CorruptionException if either is corrupt
+     * @throws StorageException.CorruptionException if that fails
      */
     MemberConverter(EtcdMember member) throws IOException {
         this.member = member;
         this.database = new BoltStateStore(member.database());
-        this.databaseBytes = member.database().check();
         try (ReadView view = database.view()) {
             String version = new Membership(view).clusterVersion().orElse("");
             this.v2State =
@@ -97,13 +97,27 @@ final class MemberConverter {
                 LogFields.of("reason", reason));
     }
 
-    long estimatedLogBytes() {
-        return withOverhead(member.logBytes());
+    /**
+     * Checks that the stores will fit.
+     *
+     * @throws StorageException.NoSpaceException if they will not
+     */
+    void requireSpace(DataDirectory target) throws IOException {
+        try {
+            requireSpace(target, member.database().sizeInBytes());
+        } catch (StorageException.NoSpaceException e) {
+            // Much of the file may be free pages, but it takes a full scan to find out.
+            requireSpace(target, member.database().check());
+        }
     }
 
-    long estimatedStateBytes() {
-        return withOverhead(
-                databaseBytes + v2State.map(state -> state.store().memoryBytes()).orElse(0L));
+    private void requireSpace(DataDirectory target, long databaseBytes) throws IOException {
+        long v2Bytes = v2State.map(state -> state.store().memoryBytes()).orElse(0L);
+        DiskSpace.require(
+                "the takeover",
+                Map.of(
+                        target.logDir(), withOverhead(member.logBytes()),
+                        target.stateDir(), withOverhead(databaseBytes + v2Bytes)));
     }
 
     private static long withOverhead(long bytes) {
@@ -118,7 +132,8 @@ final class MemberConverter {
         try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
             var trialLoad =
                     CompletableFuture.runAsync(() -> StateMachine.open(database).close(), executor);
-            var progress = new Progress("converting etcd data", member.logBytes() + databaseBytes);
+            long totalBytes = member.logBytes() + member.database().sizeInBytes();
+            var progress = new Progress("converting etcd data", totalBytes);
             writeState(state, progress);
             writeLog(log, progress);
             IoThread.await(trialLoad);

@@ -13,7 +13,6 @@ import io.quorate.engine.formats.datadir.EtcdMember;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
-import io.quorate.engine.server.storage.DiskSpace;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberReplacement;
@@ -30,7 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Replaces the files of a stopped etcd member with a Raft log and a state store of the same
@@ -134,11 +132,7 @@ public final class Takeover {
         try (EtcdMember member = EtcdMember.open(layout.snapDir(), layout.walDir())) {
             logRecovered(member);
             MemberConverter converter = new MemberConverter(member);
-            DiskSpace.require(
-                    "the takeover",
-                    Map.of(
-                            target.logDir(), converter.estimatedLogBytes(),
-                            target.stateDir(), converter.estimatedStateBytes()));
+            converter.requireSpace(target);
             Stores stores =
                     Stores.open(
                             config.storage(),
