@@ -160,6 +160,27 @@ final class TakeoverIT {
     }
 
     @Test
+    void secondTakeoverUsesTheDataWrittenAfterARollback() {
+        Member etcd = members.start("etcd", Binaries.etcd37(), DELAY_DATABASE_COMMITS);
+        etcdctl(etcd, "put a etcd");
+        etcd.kill();
+        Member member = replace(etcd);
+        member.start();
+        etcdctl(member, "put b quorate");
+        member.kill();
+        Exec.Result rollback =
+                run(Binaries.quorateEtcdutl(), "rollback --data-dir=" + etcd.dataDir());
+        assertEquals(0, rollback.exitCode(), rollback::stderr);
+        etcd.start();
+        etcdctl(etcd, "put c etcd");
+        etcd.kill();
+
+        member.start();
+        assertEquals("a\netcd\nb\nquorate\nc\netcd\n", etcdctl(member, "get a z"));
+        assertTrue(Files.exists(etcd.dataDir().resolve("member/backup-etcd-2/snap/db")));
+    }
+
+    @Test
     void bootstrapsWhereEtcdFailedToBootstrap() {
         Member etcd = members.create("etcd", Binaries.etcd37(), "--initial-cluster-state=existing");
         etcd.launch();

@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Replaces the files of a stopped etcd member with a Raft log and a state store of the same
@@ -72,7 +73,7 @@ public final class Takeover {
         } catch (IOException e) {
             throw StorageException.of(failure, e);
         } catch (UncheckedIOException e) {
-            throw StorageException.of(failure, e.getCause());
+            throw StorageException.of(failure, Objects.requireNonNull(e.getCause()));
         }
     }
 
