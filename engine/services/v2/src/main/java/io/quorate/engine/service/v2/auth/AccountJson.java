@@ -148,6 +148,12 @@ public final class AccountJson {
                 isRoot ? List.of(V2Role.ROOT_NAME) : fields.roles());
     }
 
+    /** Cuts a stored user off at its roles, which etcd writes after the name and the password. */
+    static String withoutRoles(String userJson) {
+        int rolesIndex = userJson.indexOf(",\"roles\":");
+        return rolesIndex < 0 ? userJson : userJson.substring(0, rolesIndex) + "}";
+    }
+
     public static V2Role parseRole(String text) {
         RoleChange fields = parseRoleChange(text);
         return new V2Role(fields.name(), fields.permissions().read(), fields.permissions().write());

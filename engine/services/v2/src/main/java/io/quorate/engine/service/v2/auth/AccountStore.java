@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v2.auth;
 
+import io.quorate.api.common.LogFields;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
@@ -20,6 +21,7 @@ import io.quorate.engine.v2store.V2StoreEvent;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
@@ -39,9 +41,14 @@ import java.util.stream.Stream;
  * at which auth was enabled. That index is not recorded if etcd or an earlier release enabled auth,
  * so accounts written under v3 auth also carry a marker field.
  *
+ * <p>etcd does not limit the size of an account. One that is too large to parse in this member's
+ * memory grants nothing, and reading or updating it fails with status 507. It can be deleted.
+ *
  * <p>Rejected changes throw a {@link HttpStatusException} with etcd's message.
  */
 public final class AccountStore {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v2");
+
     private static final String USERS_DIRECTORY = V2Store.AUTH_ROOT + "/users/";
     private static final String ROLES_DIRECTORY = V2Store.AUTH_ROOT + "/roles/";
     private static final String ENABLED_KEY = V2Store.AUTH_ROOT + "/enabled";
@@ -52,6 +59,8 @@ public final class AccountStore {
     private static final long MAX_WAIT_SECONDS = 30;
 
     private final LocalMember member;
+    private final long maxReadableChars;
+    private final AtomicBoolean hasLoggedUnreadable = new AtomicBoolean();
 
     /** Held while an authorization uses large accounts, so that only one has them in memory. */
     private final Lock largeReadLock = new ReentrantLock(true);
@@ -61,6 +70,8 @@ public final class AccountStore {
 
     public AccountStore(LocalMember member) {
         this.member = member;
+        this.maxReadableChars =
+                JsonResponses.maxReadableAccountChars(member.node().memory().responses());
     }
 
     /** Returns whether v2 auth is enabled. */
@@ -69,8 +80,7 @@ public final class AccountStore {
     }
 
     Optional<V2User> user(String name) {
-        return findAccount(USERS_DIRECTORY, name)
-                .map(keyNode -> AccountJson.parseUser(keyNode.value()));
+        return findAccount(USERS_DIRECTORY, name).map(keyNode -> parseUser(name, keyNode.value()));
     }
 
     boolean hasUser(String name) {
@@ -109,7 +119,7 @@ public final class AccountStore {
     boolean testGuestRoles(Predicate<Stream<V2Role>> check) {
         return read(
                 isLarge(ROLES_DIRECTORY, V2Role.GUEST_NAME),
-                () -> check.test(role(V2Role.GUEST_NAME).stream()));
+                () -> check.test(grantingRole(V2Role.GUEST_NAME, account -> true).stream()));
     }
 
     private boolean isLarge(String directory, String name) {
@@ -141,20 +151,70 @@ public final class AccountStore {
     private Optional<V2User> activeUser(String name) {
         return findAccount(USERS_DIRECTORY, name)
                 .filter(this::isActive)
-                .map(keyNode -> AccountJson.parseUser(keyNode.value()));
+                .flatMap(keyNode -> unlessUnreadable(() -> parseUser(name, keyNode.value())));
     }
 
     /** Returns the roles of a user, without missing and inactive ones. They are parsed lazily. */
     private Stream<V2Role> activeRoles(V2User user) {
-        return user.roles().stream().map(this::activeRole).flatMap(Optional::stream);
+        return user.roles().stream()
+                .map(name -> grantingRole(name, this::isActive))
+                .flatMap(Optional::stream);
     }
 
-    private Optional<V2Role> activeRole(String name) {
+    private Optional<V2Role> grantingRole(String name, Predicate<V2Node.File> isValid) {
         return name.equals(V2Role.ROOT_NAME)
                 ? Optional.of(V2Role.ROOT)
                 : findAccount(ROLES_DIRECTORY, name)
-                        .filter(this::isActive)
-                        .map(keyNode -> AccountJson.parseRole(keyNode.value()));
+                        .filter(isValid)
+                        .flatMap(keyNode ->
+                                unlessUnreadable(() -> parseRole(name, keyNode.value())));
+    }
+
+    /** Treats an account that is too large as missing. Only the first occurrence is logged. */
+    private <T> Optional<T> unlessUnreadable(Supplier<T> parser) {
+        try {
+            return Optional.of(parser.get());
+        } catch (HttpStatusException e) {
+            if (!hasLoggedUnreadable.getAndSet(true)) {
+                LOG.log(
+                        System.Logger.Level.WARNING,
+                        "ignored a v2 account that is too large",
+                        LogFields.of("error", e.getMessage()));
+            }
+            return Optional.empty();
+        }
+    }
+
+    private V2User parseUser(String name, String json) {
+        return AccountJson.parseUser(readableUser(name, json));
+    }
+
+    private V2Role parseRole(String name, String json) {
+        return AccountJson.parseRole(readable("role", name, json));
+    }
+
+    /** The stored roles of root have no effect, so they must not lock it out. */
+    private String readableUser(String name, String json) {
+        boolean isRoot = name.equals(V2Role.ROOT_NAME);
+        return readable("user", name, isRoot ? AccountJson.withoutRoles(json) : json);
+    }
+
+    private String readable(String kind, String name, String json) {
+        if (json.length() <= maxReadableChars) return json;
+        throw authError(
+                507,
+                "%s %s has %d characters of JSON, but this member can read at most %d; delete it, or raise --memory-limit"
+                        .formatted(kind, name, json.length(), maxReadableChars));
+    }
+
+    /** Fails if a user is too large, which a listing cannot report once it is being streamed. */
+    void requireReadableUsers() {
+        forEachAccount(USERS_DIRECTORY, this::readableUser);
+    }
+
+    /** Like {@link #requireReadableUsers}, for roles. */
+    void requireReadableRoles() {
+        forEachAccount(ROLES_DIRECTORY, (name, json) -> readable("role", name, json));
     }
 
     private boolean isActive(V2Node.File account) {
@@ -174,14 +234,14 @@ public final class AccountStore {
 
     /** Visits all users in order of their names. The action may block. */
     void forEachUser(Consumer<V2User> action) {
-        forEachAccount(USERS_DIRECTORY, (name, json) -> action.accept(AccountJson.parseUser(json)));
+        forEachAccount(USERS_DIRECTORY, (name, json) -> action.accept(parseUser(name, json)));
     }
 
     Optional<V2Role> role(String name) {
         return name.equals(V2Role.ROOT_NAME)
                 ? Optional.of(V2Role.ROOT)
                 : findAccount(ROLES_DIRECTORY, name)
-                        .map(keyNode -> AccountJson.parseRole(keyNode.value()));
+                        .map(keyNode -> parseRole(name, keyNode.value()));
     }
 
     /** Like {@link #forEachUser}, for all roles, including the built-in root role. */
@@ -194,7 +254,7 @@ public final class AccountStore {
                         rootVisited[0] = true;
                         action.accept(V2Role.ROOT);
                     }
-                    action.accept(AccountJson.parseRole(json));
+                    action.accept(parseRole(name, json));
                 });
         if (!rootVisited[0]) action.accept(V2Role.ROOT);
     }
@@ -281,7 +341,7 @@ public final class AccountStore {
         return update(
                 USERS_DIRECTORY + name,
                 "User " + name + " doesn't exist.",
-                value -> change.apply(AccountJson.parseUser(value)),
+                value -> change.apply(parseUser(name, value)),
                 AccountJson::toJson,
                 caller);
     }
@@ -292,7 +352,7 @@ public final class AccountStore {
         return update(
                 ROLES_DIRECTORY + name,
                 "Role " + name + " doesn't exist.",
-                value -> change.apply(AccountJson.parseRole(value)),
+                value -> change.apply(parseRole(name, value)),
                 AccountJson::toJson,
                 caller);
     }

@@ -73,6 +73,8 @@ public final class AuthResource {
     @Path("users")
     public Response users(@Context ContainerRequestContext request) {
         authorizer.authorizeAdmin(request);
+        accounts.requireReadableUsers();
+        accounts.requireReadableRoles();
         return responses.jsonLine(request, this::writeUsers);
     }
 
@@ -176,6 +178,7 @@ public final class AuthResource {
     @Path("roles")
     public Response roles(@Context ContainerRequestContext request) {
         authorizer.authorizeAdmin(request);
+        accounts.requireReadableRoles();
         return responses.jsonLine(
                 request,
                 json -> {

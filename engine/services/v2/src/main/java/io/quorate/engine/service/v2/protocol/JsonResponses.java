@@ -32,7 +32,7 @@ public final class JsonResponses {
     private static final long LARGE_RESPONSE_BYTES =
             2L * PARSED_SIZE_FACTOR * MAX_ACCOUNT_CHARS + LargeBody.BUFFER_BYTES;
 
-    /** Accounts that etcd has written may exceed the limit, so only a few are sent at a time. */
+    /** Few large responses are sent at a time, so that each has room for larger accounts. */
     private static final int MAX_LARGE_RESPONSES = 3;
 
     private final LocalMember member;
@@ -68,11 +68,22 @@ public final class JsonResponses {
         if (small.isPresent()) return jsonLine(200, small.get());
         if (RawRequest.of(request).head().method().equals("HEAD")) return json(200, "");
         MemoryPool pool = member.node().memory().responses();
-        long bytes = Math.max(LARGE_RESPONSE_BYTES, pool.capacityBytes() / MAX_LARGE_RESPONSES);
         LargeBody body =
-                LargeBody.reserve(pool, bytes)
+                LargeBody.reserve(pool, largeResponseBytes(pool))
                         .withContent(out -> writeChunks(content, out), () -> {});
         return builder(200).type(MediaType.APPLICATION_JSON_TYPE).entity(body).build();
+    }
+
+    private static long largeResponseBytes(MemoryPool pool) {
+        return Math.max(LARGE_RESPONSE_BYTES, pool.capacityBytes() / MAX_LARGE_RESPONSES);
+    }
+
+    /**
+     * Returns the length of the largest stored account that may be parsed, which is what the
+     * reservation of a large response covers. It is at least {@link #MAX_ACCOUNT_CHARS}.
+     */
+    public static long maxReadableAccountChars(MemoryPool responses) {
+        return (largeResponseBytes(responses) - LargeBody.BUFFER_BYTES) / (2 * PARSED_SIZE_FACTOR);
     }
 
     private static void writeChunks(Consumer<JsonWriter> content, Consumer<byte[]> out) {
