@@ -14,6 +14,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -73,6 +74,7 @@ final class ProtocolVersionIT {
     }
 
     @Test
+    @Tag("PK-23")
     void etcdReceivesNoEntriesUntilTheClusterReturnsToVersion0() throws IOException {
         cluster.bootstrap(launcher(Binaries.quorate()));
         Member quorate = cluster.members().getFirst();
@@ -101,6 +103,7 @@ final class ProtocolVersionIT {
 
     @ParameterizedTest
     @CsvSource({"3.8.0,0,it has version 3.8.0", "3.7.0,99,uses protocol version 99"})
+    @Tag("DG-02")
     void joiningANewerClusterFailsBeforeTheFirstMessage(
             String clusterVersion, String protocolVersion, String expectedError)
             throws IOException {

@@ -9,6 +9,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +82,7 @@ final class TakeoverIT {
     /** The fixtures come from {@code src/test/sh/make-etcd-member.sh}. */
     @ParameterizedTest
     @CsvSource({"3.5.37, file", "3.6.18, xodus"})
+    @Tag("DG-04")
     void respondsAsTheEarlierReleaseDid(String version, String backend) throws IOException {
         Member member =
                 members.create(
@@ -203,6 +205,14 @@ final class TakeoverIT {
         Map<String, Integer> dataFiles = checksums(etcd.dataDir());
         Map<String, Integer> walFiles = checksums(walDir);
 
+        Exec.Result restore =
+                run(
+                        Binaries.quorateEtcdutl(),
+                        "snapshot restore "
+                                + etcd.dataDir()
+                                + " --data-dir="
+                                + etcd.directory().resolve("restored"));
+        assertTrue(restore.stderr().contains("converts it in place"), restore::toString);
         assertStartFails(replace(etcd), "use the same --wal-dir as etcd");
         assertStartFails(
                 replace(etcd, walDirFlag, "--storage-state=memory"), "does not persist data");

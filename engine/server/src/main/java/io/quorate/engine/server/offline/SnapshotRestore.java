@@ -203,11 +203,19 @@ public final class SnapshotRestore {
         boolean hasDatabase = Files.exists(database);
         Path databasePath = hasDatabase ? database : createEmptyDatabase();
         try (BoltFile file = BoltFile.open(databasePath)) {
+            // Only etcd 3.5 and later store the term. Members that are restored separately diverge.
+            if (metaValue(file, "term") > 0) {
+                throw new StorageException.IncompatibleFormatException(
+                        request.snapshot
+                                + " was written by etcd 3.5 or newer; start this release's etcd on"
+                                + " the directory, which converts it in place, or restore a"
+                                + " snapshot from \"etcdctl snapshot save\"");
+            }
             EtcdDataDirectory directory =
                     EtcdDataDirectory.read(
                             request.snapshot,
                             hasDatabase
-                                    ? OptionalLong.of(consistentIndex(file))
+                                    ? OptionalLong.of(metaValue(file, "consistent_index"))
                                     : OptionalLong.empty());
             directory.warnings().forEach(this::logStep);
             restore(
@@ -232,8 +240,8 @@ public final class SnapshotRestore {
     }
 
     /** Returns the index of the last log entry that etcd applied to its database. */
-    private static long consistentIndex(BoltFile file) {
-        byte[] name = utf8("consistent_index");
+    private static long metaValue(BoltFile file, String key) {
+        byte[] name = utf8(key);
         try (BoltCursor meta = file.cursor(utf8(Keyspaces.META.name()), name, null)) {
             boolean found = meta.next() && Arrays.equals(meta.key(), name);
             return found ? ByteBuffer.wrap(meta.value()).getLong() : 0;

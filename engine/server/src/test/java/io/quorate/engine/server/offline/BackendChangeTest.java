@@ -11,6 +11,7 @@ import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ class BackendChangeTest {
     @TempDir Path directory;
 
     @Test
+    @Tag("T26")
     void changeAfterCrashKeepsWritesThatAreOnlyInTheLog() throws Exception {
         Path dataDir = directory.resolve("crashed");
         int hash;
