@@ -30,7 +30,7 @@ final class ServiceHost {
     private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^ *```sh\\n(.*?)^ *```$");
     private static final Pattern SYSTEMCTL = Pattern.compile("(?m)^ *systemctl (\\w+) etcd$");
     private static final Pattern HOST_PATH =
-            Pattern.compile("(?<=[ =>])(?=/(usr/local|etc|var|opt)/)");
+            Pattern.compile("(?<=^|[\\s=>])(?=/(usr/local|etc|var|opt)/)");
 
     private final Path root;
     private final Member member;
