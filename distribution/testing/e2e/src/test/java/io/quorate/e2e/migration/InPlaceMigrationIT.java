@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,12 +36,18 @@ import java.util.stream.Collectors;
 
 /**
  * Follows the how-to pages from etcd to Quorate, to another transport and storage backend, and back
- * to etcd, on three members with mutual TLS and authentication, under load. One member is always
- * killed instead of stopped. {@code -Dreference.etcd=FILE} selects another etcd release.
+ * to etcd, on three members with mutual TLS and authentication, under load. Before each conversion of
+ * the file format, two of the members are killed instead of stopped. {@code -Dreference.etcd=FILE} selects another etcd release.
  */
 @Tag("slow")
 final class InPlaceMigrationIT {
     private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
+    private static final Duration LOAD_INTERVAL =
+            Duration.ofMillis(Integer.getInteger("migration.interval", 100));
+
+    /** Shorter than the servers' timeout for a write that was forwarded to a killed leader. */
+    private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(3);
+
     private static final String MIGRATION_PAGE = "migrate-from-etcd.md";
     private static final String ROLLBACK_PAGE = "roll-back-to-etcd.md";
 
@@ -63,10 +70,16 @@ final class InPlaceMigrationIT {
     void clusterMovesToQuorateAndBackWithoutLosingWritesOrEvents() throws Exception {
         startEtcdCluster();
         List<Identity> originalIdentities = identities();
-        load = new MigrationLoad(members(), config(members().getFirst(), MigrationLoad.USER));
+        load =
+                new MigrationLoad(
+                        members(),
+                        config(members().getFirst(), MigrationLoad.USER)
+                                .withTimeouts(LOAD_TIMEOUT, LOAD_TIMEOUT),
+                        LOAD_INTERVAL);
         verifyCluster("etcd");
 
         hosts.getFirst().follow(MIGRATION_PAGE, "Check the cluster");
+        killAllButFirstOnNextStop();
         followOnEachHost(MIGRATION_PAGE, "Replace the binaries");
         assertStateStoresAre("file");
         followOnEachHost("change-transport.md", "Change the transport of a member");
@@ -74,6 +87,7 @@ final class InPlaceMigrationIT {
         followOnEachHost("storage-backends.md", "Change the backend of a member");
         assertStateStoresAre("xodus");
         followOnEachHost(ROLLBACK_PAGE, "Return to etcd's peer protocol");
+        killAllButFirstOnNextStop();
         followOnEachHost(ROLLBACK_PAGE, "Convert each member");
 
         assertEquals(originalIdentities, identities());
@@ -92,7 +106,6 @@ final class InPlaceMigrationIT {
         for (String name : List.of("m1", "m2", "m3")) {
             hosts.add(new ServiceHost(memberFactory, name, Binaries.etcd37(), certificates));
         }
-        hosts.get(1).crashOnStop();
         String initialCluster =
                 members().stream()
                         .map(member -> member.name() + "=" + member.peerUrl())
@@ -116,6 +129,10 @@ final class InPlaceMigrationIT {
                                         MigrationLoad.USER,
                                         MixedCluster.PASSWORD,
                                         MigrationLoad.PREFIX));
+    }
+
+    private void killAllButFirstOnNextStop() {
+        hosts.stream().skip(1).forEach(ServiceHost::killOnNextStop);
     }
 
     private void followOnEachHost(String page, String section) throws IOException {

@@ -18,6 +18,7 @@ import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,7 +28,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -44,8 +44,8 @@ final class MigrationLoad implements AutoCloseable {
     static final String PREFIX = "app/";
 
     private static final int WRITERS = Integer.getInteger("migration.writers", 2);
-    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    private final Duration interval;
     private final Client client;
     private final Watch watch;
     private final LeaseKeepAlive leaseKeepAlive;
@@ -62,11 +62,16 @@ final class MigrationLoad implements AutoCloseable {
     private volatile boolean stopped;
 
     MigrationLoad(List<Member> members) {
-        this(members, ClientConfig.of(members.getFirst().endpoint()));
+        this(members, ClientConfig.of(members.getFirst().endpoint()), Duration.ofMillis(20));
     }
 
-    /** Starts the load with the TLS settings of {@code config}. */
-    MigrationLoad(List<Member> members, ClientConfig config) {
+    /**
+     * Starts the load with the TLS settings and timeouts of {@code config}.
+     *
+     * @param interval the pause of each worker between two operations
+     */
+    MigrationLoad(List<Member> members, ClientConfig config, Duration interval) {
+        this.interval = interval;
         client = Client.connect(config.withCredentials(USER, MixedCluster.PASSWORD));
         useMembers(members);
         leaseKeepAlive = client.leases().keepAlive(retry(() -> client.leases().grant(60)).getID());
@@ -209,7 +214,7 @@ final class MigrationLoad implements AutoCloseable {
                 startThread(() -> {
                     while (!stopped) {
                         step.run();
-                        LockSupport.parkNanos(INTERVAL_NANOS);
+                        LockSupport.parkNanos(interval.toNanos());
                     }
                 }));
     }

@@ -35,7 +35,7 @@ final class ServiceHost {
     private final Path root;
     private final Member member;
     private final Map<String, String> environment;
-    private boolean crashOnStop;
+    private boolean killOnNextStop;
 
     /**
      * Installs etcd, with mutual TLS for clients and peers, and does not start it.
@@ -74,6 +74,7 @@ final class ServiceHost {
                 Map.of(
                         "PATH", root.resolve("usr/local/bin") + ":" + System.getenv("PATH"),
                         "JAVA_HOME", System.getProperty("java.home"),
+                        "QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1",
                         "ETCDCTL_ENDPOINTS", member.endpoint(),
                         "ETCDCTL_CACERT", certificates.ca(),
                         "ETCDCTL_CERT", certificates.certificate("root"),
@@ -86,9 +87,9 @@ final class ServiceHost {
         return member;
     }
 
-    /** Makes {@code systemctl} stop the service with SIGKILL instead of SIGTERM. */
-    void crashOnStop() {
-        crashOnStop = true;
+    /** Makes {@code systemctl} stop the service once with SIGKILL. */
+    void killOnNextStop() {
+        killOnNextStop = true;
     }
 
     /** Runs the shell blocks between a heading of a how-to page and the next heading. */
@@ -131,8 +132,9 @@ final class ServiceHost {
     }
 
     private void stop() {
-        if (crashOnStop) member.kill();
+        if (killOnNextStop) member.kill();
         else member.stop();
+        killOnNextStop = false;
     }
 
     private void runInShell(String script) {
