@@ -36,8 +36,9 @@ import java.util.stream.Collectors;
 
 /**
  * Follows the how-to pages from etcd to Quorate, to another transport and storage backend, and back
- * to etcd, on three members with mutual TLS and authentication, under load. Before each conversion of
- * the file format, two of the members are killed instead of stopped. {@code -Dreference.etcd=FILE} selects another etcd release.
+ * to etcd, on three members with mutual TLS and authentication, under load. Before each conversion
+ * of the file format, two of the members are killed instead of stopped. {@code
+ * -Dreference.etcd=FILE} selects another etcd release.
  */
 @Tag("slow")
 final class InPlaceMigrationIT {
