@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,10 +27,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 
 /**
  * Formats log events as etcd's logger (zap) does, as JSON or as console lines. Key-value pairs
- * become fields, and credentials in URLs are redacted.
+ * become fields, and credentials in URLs are redacted. Long messages and values are truncated,
+ * because clients control some of them.
  *
  * <p>Thread-safe. It must run on the thread that logs, because it finds the caller on the stack.
  */
@@ -38,6 +41,17 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT);
     private static final StackWalker STACK_WALKER = StackWalker.getInstance();
     private static final String RAFT_LOGGER = "io.quorate.engine.raft";
+    private static final String STACK_TRACE_FIELD = "stacktrace";
+
+    /** The limit on a message, a string value or a line of a stack trace, after JSON escaping. */
+    private static final int MAX_TEXT_BYTES = 4096;
+
+    private static final int MAX_STACK_TRACE_BYTES = 256 << 10;
+    private static final int MAX_ELEMENTS = 100;
+
+    /** The fields of these messages are the operator's configuration, and are never truncated. */
+    private static final Set<String> CONFIGURATION_MESSAGES =
+            Set.of("Running: ", "starting an etcd server");
 
     /** Stack frames of these classes and packages are not reported as the caller. */
     private static final Set<String> LOGGING_CLASSES =
@@ -79,12 +93,12 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
     }
 
     private static String jsonLine(ILoggingEvent event) {
-        Map<String, Object> line = new LinkedHashMap<>();
+        Map<String, @Nullable Object> line = new LinkedHashMap<>();
         line.put("level", levelName(event));
         line.put("ts", formatTimestamp(event));
         loggerName(event).ifPresent(name -> line.put("logger", name));
         line.put("caller", caller());
-        line.put("msg", String.valueOf(event.getFormattedMessage()));
+        line.put("msg", message(event));
         line.putAll(fields(event));
         return writeJson(JsonWriter.plain(), line).toString();
     }
@@ -93,12 +107,15 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
         StringJoiner line =
                 new StringJoiner("\t").add(formatTimestamp(event)).add(levelName(event));
         loggerName(event).ifPresent(line::add);
-        line.add(caller())
-                .add(Redaction.maskUrlCredentials(String.valueOf(event.getFormattedMessage())));
-        Map<String, Object> fields = fields(event);
-        Object trace = fields.remove("stacktrace");
+        line.add(caller()).add(message(event));
+        Map<String, @Nullable Object> fields = fields(event);
+        Object trace = fields.remove(STACK_TRACE_FIELD);
         if (!fields.isEmpty()) line.add(writeJson(JsonWriter.spaced(), fields).toString());
-        return line + (trace == null ? "" : "\n" + Redaction.maskUrlCredentials(trace.toString()));
+        return line + (trace == null ? "" : "\n" + trace);
+    }
+
+    private static String message(ILoggingEvent event) {
+        return sanitizeText(String.valueOf(event.getFormattedMessage()), true);
     }
 
     private static String formatTimestamp(ILoggingEvent event) {
@@ -118,8 +135,8 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
     }
 
     /** Returns the key-value pairs, the exception and, at error level, its stack trace. */
-    private static Map<String, Object> fields(ILoggingEvent event) {
-        Map<String, Object> fields = new LinkedHashMap<>();
+    private static Map<String, @Nullable Object> fields(ILoggingEvent event) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         if (event.getKeyValuePairs() != null) {
             event.getKeyValuePairs().forEach(pair -> fields.put(pair.key, pair.value));
         }
@@ -136,9 +153,90 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
                 && event.getLevel().isGreaterOrEqual(Level.ERROR)) {
             StringWriter trace = new StringWriter();
             failure.printStackTrace(new PrintWriter(trace));
-            fields.put("stacktrace", trace.toString().stripTrailing());
+            fields.put(STACK_TRACE_FIELD, trace.toString().stripTrailing());
         }
+        boolean bounded =
+                !CONFIGURATION_MESSAGES.contains(String.valueOf(event.getFormattedMessage()));
+        fields.replaceAll((name, value) ->
+                STACK_TRACE_FIELD.equals(name)
+                        ? sanitizeStackTrace(String.valueOf(value))
+                        : sanitize(value, bounded));
         return fields;
+    }
+
+    /**
+     * Converts a value to null, a boolean, a number, a string, a list or a map, with credentials
+     * redacted.
+     *
+     * @param bounded whether to truncate long strings and collections
+     */
+    private static @Nullable Object sanitize(@Nullable Object value, boolean bounded) {
+        return switch (value) {
+            case null -> null;
+            case Boolean _, Number _ -> value;
+            case Duration duration -> GoDurations.format(duration);
+            case Throwable failure -> sanitizeText(errorMessage(failure), bounded);
+            case Optional<?> optional -> sanitize(optional.orElse(null), bounded);
+            case Map<?, ?> map -> {
+                Map<String, @Nullable Object> copy = new LinkedHashMap<>();
+                for (Map.Entry<?, ?> entry : map.entrySet()) {
+                    if (bounded && copy.size() == MAX_ELEMENTS) {
+                        copy.put(truncationMarker(map.size(), "entries"), null);
+                        break;
+                    }
+                    copy.put(
+                            sanitizeText(String.valueOf(entry.getKey()), bounded),
+                            sanitize(entry.getValue(), bounded));
+                }
+                yield copy;
+            }
+            case Collection<?> values -> {
+                List<@Nullable Object> copy = new ArrayList<>();
+                for (Object element : values) {
+                    if (bounded && copy.size() == MAX_ELEMENTS) {
+                        copy.add(truncationMarker(values.size(), "elements"));
+                        break;
+                    }
+                    copy.add(sanitize(element, bounded));
+                }
+                yield copy;
+            }
+            default -> sanitizeText(value.toString(), bounded);
+        };
+    }
+
+    private static String sanitizeText(String text, boolean bounded) {
+        // Redact first: a URL that is cut within its password is no longer recognized.
+        String redacted = Redaction.maskUrlCredentials(text);
+        return bounded ? truncate(redacted, MAX_TEXT_BYTES) : redacted;
+    }
+
+    /** Truncates each line separately, so that a long exception message displaces no frames. */
+    private static String sanitizeStackTrace(String trace) {
+        return truncate(
+                trace.lines().map(line -> sanitizeText(line, true)).collect(Collectors.joining("\n")),
+                MAX_STACK_TRACE_BYTES);
+    }
+
+    private static String truncate(String text, int maxBytes) {
+        int bytes = 0;
+        for (int i = 0; i < text.length(); i = text.offsetByCodePoints(i, 1)) {
+            bytes += maxEncodedBytes(text.charAt(i));
+            if (bytes > maxBytes) {
+                return text.substring(0, i) + truncationMarker(text.length(), "characters");
+            }
+        }
+        return text;
+    }
+
+    /** Returns an upper bound on the size in JSON of the code point that starts with {@code c}. */
+    private static int maxEncodedBytes(char c) {
+        if (c == '"' || c == '\\' || c == '\n' || c == '\t') return 2;
+        return c >= ' ' && c <= '~' ? 1 : 6;
+    }
+
+    private static String truncationMarker(int total, String unit) {
+        return "...[truncated, " + total + " " + unit + " in total]";
     }
 
     private static JsonWriter writeJson(JsonWriter json, @Nullable Object value) {
@@ -148,9 +246,6 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
             case Double number -> json.value(number);
             case Float number -> json.value(number);
             case Number number -> json.value(number.longValue());
-            case Duration duration -> json.value(GoDurations.format(duration));
-            case Throwable failure -> writeJson(json, errorMessage(failure));
-            case Optional<?> optional -> writeJson(json, optional.orElse(null));
             case Map<?, ?> map -> {
                 json.beginObject();
                 map.forEach((name, field) -> writeJson(json.name(String.valueOf(name)), field));
@@ -161,7 +256,7 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
                 values.forEach(element -> writeJson(json, element));
                 yield json.endArray();
             }
-            default -> json.value(Redaction.maskUrlCredentials(value.toString()));
+            default -> json.value(value.toString());
         };
     }
 

@@ -16,6 +16,8 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,55 @@ class LogTest {
         assertTrue(
                 capturedLog.containsLine(
                         "\"error\":\"broken\",\"stacktrace\":\"java.lang.IllegalStateException"));
+    }
+
+    @Test
+    void longMessagesAndValuesAreTruncatedInBothFormats() throws IOException {
+        String text = "\1".repeat(100_000);
+        for (Log.Format format : Log.Format.values()) {
+            Path file = directory.resolve(format.name());
+            Log log = capturedLog.log();
+            log.configure(
+                    new Log.Settings(Log.Level.INFO, format),
+                    List.of(file.toString()),
+                    Optional.empty());
+            log.error(
+                    text,
+                    "user", text,
+                    "nested", Map.of(text, List.of(Optional.of(text))),
+                    "list", Collections.nCopies(100_000, 1),
+                    "error", new IllegalStateException(text));
+
+            String output = java.nio.file.Files.readString(file);
+            assertTrue(output.length() < 50_000, format + ": " + output.length());
+            assertEquals(5, output.split("truncated, 100000 characters in total", -1).length - 1);
+            assertTrue(output.contains("\"...[truncated, 100000 elements in total]\"]"));
+            assertTrue(output.contains(".longMessagesAndValuesAreTruncatedInBothFormats("));
+        }
+    }
+
+    @Test
+    void truncationNeitherExposesAPasswordNorSplitsACharacter() {
+        capturedLog.log().warn("a", "url", "x".repeat(4080) + " http://u:secret-password@host");
+        assertFalse(capturedLog.text().contains("secret"));
+
+        String emoji = Character.toString(0x1F600);
+        capturedLog.log().warn("b", "name", "x".repeat(4090) + emoji + emoji);
+        assertTrue(capturedLog.containsLine("x" + emoji + "...[truncated"));
+    }
+
+    @Test
+    void stackTracesAndStartupConfigurationAreNotTruncated() {
+        Exception failure = new IllegalStateException("deep");
+        StackTraceElement[] frames = new StackTraceElement[1024];
+        Arrays.setAll(frames, i -> new StackTraceElement("a.B", "c", "B.java", i));
+        failure.setStackTrace(frames);
+        capturedLog.log().error("e", "error", failure);
+        capturedLog.log().info("Running: ", "args", Collections.nCopies(200, "--flag"));
+        capturedLog.log().info("starting an etcd server", "initial-cluster", "x".repeat(10_000));
+
+        assertTrue(capturedLog.containsLine("B.java:0)", "B.java:1023)"));
+        assertFalse(capturedLog.text().contains("truncated"));
     }
 
     @Test

@@ -77,6 +77,12 @@ class RequestEdgeCasesTest {
     }
 
     @Test
+    void errorMessageThatQuotesLongInputIsTruncated() {
+        assertRejected(
+                "POST /v2/members {\"peerURLs\":[\"" + "x".repeat(100_000) + "\"]}", "xxx...\"}");
+    }
+
+    @Test
     void invalidPeerUrlsAreRejectedWithTheReason() {
         String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
         for (String methodAndPath : new String[] {"POST /v2/members", updateSelfRequest}) {

@@ -38,6 +38,20 @@ class V2RequestPoliciesTest {
     }
 
     @Test
+    void longMethodIsTruncatedInAuditRecord() {
+        AuditTrail trail =
+                new AuditTrail(
+                        false, Map.of("test", new RecordingListener()), 1 << 20, new MetricRegistry());
+        try (TestMember member =
+                new TestMember(new RequestPolicies(Optional.of(trail), Optional.empty()))) {
+            member.send("X".repeat(1000) + " /v2/keys/a");
+        }
+        trail.close();
+        assertEquals(1, records.size());
+        assertTrue(records.getFirst().contains('"' + "X".repeat(256) + "... /v2/keys"));
+    }
+
+    @Test
     void writesAndDenialsAreAuditedWithoutValues() {
         MetricRegistry metrics = new MetricRegistry();
         AuditTrail trail =

@@ -65,7 +65,7 @@ public final class AuditFilter implements ContainerResponseFilter {
                         requestContext.user(),
                         client.certificate(),
                         client.address(),
-                        head.method()
+                        AuditTargets.truncate(head.method())
                                 + " "
                                 + (isKeyRequest
                                         ? KEYS_PATH
