@@ -214,7 +214,9 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
     /** Truncates each line separately, so that a long exception message displaces no frames. */
     private static String sanitizeStackTrace(String trace) {
         return truncate(
-                trace.lines().map(line -> sanitizeText(line, true)).collect(Collectors.joining("\n")),
+                trace.lines()
+                        .map(line -> sanitizeText(line, true))
+                        .collect(Collectors.joining("\n")),
                 MAX_STACK_TRACE_BYTES);
     }
 

@@ -72,10 +72,14 @@ class LogTest {
                     Optional.empty());
             log.error(
                     text,
-                    "user", text,
-                    "nested", Map.of(text, List.of(Optional.of(text))),
-                    "list", Collections.nCopies(100_000, 1),
-                    "error", new IllegalStateException(text));
+                    "user",
+                    text,
+                    "nested",
+                    Map.of(text, List.of(Optional.of(text))),
+                    "list",
+                    Collections.nCopies(100_000, 1),
+                    "error",
+                    new IllegalStateException(text));
 
             String output = java.nio.file.Files.readString(file);
             assertTrue(output.length() < 50_000, format + ": " + output.length());

@@ -6,14 +6,19 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits how long physical compaction waits for responses that are still being read from an older
- * revision. A stalled reader loses its revision after 3 to 6 seconds, and any reader after two
+ * revision. A stalled reader loses its revision after 15 to 30 seconds, and any reader after two
  * minutes. Confined to the apply thread.
  */
 final class PinTimeout {
     /** How often a blocked compaction is retried. */
     static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /**
+     * Socket buffers hide a reader's progress: Linux wakes a blocked writer only when a third of
+     * the send buffer (up to 4 MiB by default) is free, which takes 14 seconds at 100 kB/s.
+     */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(15);
+
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private final StateMachine state;

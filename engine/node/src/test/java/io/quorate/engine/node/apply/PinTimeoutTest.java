@@ -30,18 +30,18 @@ class PinTimeoutTest {
     }
 
     @Test
-    void idlePinIsRevokedAfterThreeSeconds() {
+    void idlePinIsRevokedAfterFifteenSeconds() {
         Pin pin = pinAndCompact();
         Pin current = state.pins().pin(state.revision());
 
         assertTrue(isBlockedAt(0));
-        assertTrue(isBlockedAt(2));
+        assertTrue(isBlockedAt(14));
         assertTrue(state.isCompactionBlocked());
-        isBlockedAt(3);
+        isBlockedAt(15);
 
         assertFalse(pin.isValid());
         assertTrue(current.isValid(), "a pin that does not block is kept");
-        assertFalse(isBlockedAt(3));
+        assertFalse(isBlockedAt(15));
     }
 
     @Test

@@ -41,7 +41,10 @@ class V2RequestPoliciesTest {
     void longMethodIsTruncatedInAuditRecord() {
         AuditTrail trail =
                 new AuditTrail(
-                        false, Map.of("test", new RecordingListener()), 1 << 20, new MetricRegistry());
+                        false,
+                        Map.of("test", new RecordingListener()),
+                        1 << 20,
+                        new MetricRegistry());
         try (TestMember member =
                 new TestMember(new RequestPolicies(Optional.of(trail), Optional.empty()))) {
             member.send("X".repeat(1000) + " /v2/keys/a");
