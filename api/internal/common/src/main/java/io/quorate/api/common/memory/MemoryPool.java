@@ -2,10 +2,12 @@ package io.quorate.api.common.memory;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -19,8 +21,11 @@ import java.util.function.ToLongFunction;
  * A counting semaphore of bytes. It allocates nothing; callers reserve what they are about to
  * allocate, and release the same amount afterwards. Thread-safe.
  *
- * <p>Waiting reservations are granted in FIFO order. A reservation that exceeds the capacity is
- * granted when the pool is otherwise empty, so that it cannot wait forever.
+ * <p>The waiting reservations of one owner are granted in FIFO order. Owners share the pool by fair
+ * queuing (Demers, Keshav and Shenker, 1989): each is granted about the same number of bytes, so a
+ * small reservation overtakes another owner's backlog, and a large one is overtaken by a bounded
+ * amount. A reservation that exceeds the capacity is granted when the pool is otherwise empty, so
+ * that it cannot wait forever.
  */
 public final class MemoryPool {
 
@@ -29,8 +34,19 @@ public final class MemoryPool {
     private final AtomicLong usedBytes = new AtomicLong();
     private final LongAdder rejections = new LongAdder();
 
-    /** In arrival order. Guarded by itself. */
-    private final Set<Waiter> waiters = new LinkedHashSet<>();
+    /** In the order of granting. Guards itself and the next three fields. */
+    private final NavigableSet<Waiter> waiters =
+            new TreeSet<>(
+                    Comparator.comparingLong(Waiter::finishTime)
+                            .thenComparingLong(Waiter::sequence));
+
+    /** The owners that have waiting reservations. */
+    private final Map<Object, Backlog> backlogs = new HashMap<>();
+
+    /** The bytes that an owner would have been granted if it had always been waiting. */
+    private long virtualTime;
+
+    private long nextSequence;
 
     private final List<MemoryPool> partitions = new CopyOnWriteArrayList<>();
 
@@ -71,21 +87,23 @@ public final class MemoryPool {
         return waiterCount == 0 && tryAdd(bytes);
     }
 
+    /** Like {@link #acquireFor}, with one owner for all callers. */
+    public CompletableFuture<Void> acquire(long bytes) {
+        return acquireFor(this, bytes);
+    }
+
     /**
      * Reserves bytes as soon as they fit. Never blocks. The caller must limit the number of
      * reservations that it leaves waiting.
      *
+     * @param owner the key for fair queuing, such as a connection
      * @return a future that completes on the releasing thread; dependent stages must not block.
      *     Canceling it withdraws the reservation. If {@code cancel} returns false, the bytes have
      *     been granted and must be released
      */
-    public CompletableFuture<Void> acquire(long bytes) {
+    public CompletableFuture<Void> acquireFor(Object owner, long bytes) {
         if (tryAcquire(bytes)) return CompletableFuture.completedFuture(null);
-        Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
-        synchronized (waiters) {
-            waiters.add(waiter);
-            waiterCount = waiters.size();
-        }
+        Waiter waiter = enqueue(owner, bytes);
         var unused =
                 waiter.future.exceptionally(canceled -> {
                     withdraw(waiter);
@@ -181,10 +199,32 @@ public final class MemoryPool {
         }
     }
 
+    private Waiter enqueue(Object owner, long bytes) {
+        synchronized (waiters) {
+            Backlog backlog = backlogs.computeIfAbsent(owner, Backlog::new);
+            backlog.count++;
+            backlog.bytes += bytes;
+            // Not the previous finish time plus the size, which would charge for withdrawals.
+            backlog.finishTime = Math.max(backlog.finishTime, virtualTime + backlog.bytes);
+            var future = new CompletableFuture<Void>();
+            var waiter = new Waiter(bytes, backlog, backlog.finishTime, nextSequence++, future);
+            waiters.add(waiter);
+            waiterCount = waiters.size();
+            return waiter;
+        }
+    }
+
+    /** Removes a waiter if it is queued. The caller holds the lock. */
+    private void dequeue(Waiter waiter) {
+        if (!waiters.remove(waiter)) return;
+        waiterCount = waiters.size();
+        waiter.backlog.bytes -= waiter.bytes;
+        if (--waiter.backlog.count == 0) backlogs.remove(waiter.backlog.owner);
+    }
+
     private void withdraw(Waiter waiter) {
         synchronized (waiters) {
-            waiters.remove(waiter);
-            waiterCount = waiters.size();
+            dequeue(waiter);
         }
         grantWaiters();
     }
@@ -192,18 +232,36 @@ public final class MemoryPool {
     private void grantWaiters() {
         List<Waiter> granted = new ArrayList<>();
         synchronized (waiters) {
-            for (Iterator<Waiter> queue = waiters.iterator(); queue.hasNext(); ) {
-                Waiter waiter = queue.next();
-                if (!tryAdd(waiter.bytes)) break;
-                queue.remove();
+            while (!waiters.isEmpty() && tryAdd(waiters.first().bytes)) {
+                Waiter waiter = waiters.first();
+                virtualTime += Math.ceilDiv(waiter.bytes, backlogs.size());
+                dequeue(waiter);
                 granted.add(waiter);
             }
-            waiterCount = waiters.size();
         }
         for (Waiter waiter : granted) {
             if (!waiter.future.complete(null)) release(waiter.bytes);
         }
     }
 
-    private record Waiter(long bytes, CompletableFuture<Void> future) {}
+    private record Waiter(
+            long bytes,
+            Backlog backlog,
+            long finishTime,
+            long sequence,
+            CompletableFuture<Void> future) {}
+
+    /** The waiting reservations of one owner. */
+    private static final class Backlog {
+        private final Object owner;
+        private int count;
+        private long bytes;
+
+        /** The virtual time at which the last reservation is due. */
+        private long finishTime;
+
+        Backlog(Object owner) {
+            this.owner = owner;
+        }
+    }
 }

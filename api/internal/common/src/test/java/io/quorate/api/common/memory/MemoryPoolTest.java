@@ -37,6 +37,53 @@ final class MemoryPoolTest {
     }
 
     @Test
+    void smallReservationOvertakesLargeOnesOfManyOwners() {
+        assertTrue(pool.tryAcquire(100));
+        for (int owner = 0; owner < 60; owner++) {
+            assertFalse(pool.acquireFor(owner, 100).isDone());
+        }
+        pool.release(100);
+        CompletableFuture<Void> small = pool.acquireFor("other", 10);
+
+        pool.release(100);
+        assertTrue(small.isDone());
+    }
+
+    @Test
+    void largeReservationIsOvertakenByABoundedAmount() {
+        assertTrue(pool.tryAcquire(10));
+        CompletableFuture<Void> large = pool.acquireFor("large", 100);
+        int overtaken = 0;
+        while (overtaken < 1000 && pool.acquireFor(overtaken, 10).isDone()) {
+            pool.release(10);
+            overtaken++;
+        }
+        assertEquals(18, overtaken);
+
+        pool.release(10);
+        assertTrue(large.isDone());
+    }
+
+    @Test
+    void withdrawalsNeitherReorderNorDelayAnOwnersReservations() {
+        assertTrue(pool.tryAcquire(100));
+        CompletableFuture<Void> withdrawn = pool.acquireFor("a", 100);
+        CompletableFuture<Void> first = pool.acquireFor("a", 60);
+        assertTrue(withdrawn.cancel(false));
+        for (int i = 0; i < 10; i++) assertTrue(pool.acquireFor("a", 100).cancel(false));
+        CompletableFuture<Void> second = pool.acquireFor("a", 50);
+        CompletableFuture<Void> other = pool.acquireFor("b", 200);
+
+        pool.release(100);
+        assertTrue(first.isDone());
+        assertFalse(second.isDone());
+
+        pool.release(60);
+        assertTrue(second.isDone());
+        assertFalse(other.isDone());
+    }
+
+    @Test
     void oversizedReservationIsGrantedOnlyWhenPoolIsEmpty() {
         assertTrue(pool.tryAcquire(1));
         CompletableFuture<Void> oversized = pool.acquire(500);
@@ -84,7 +131,7 @@ final class MemoryPoolTest {
         Random random = new Random(seed);
         for (int i = 0; i < 5_000; i++) {
             int bytes = 1 + random.nextInt(100);
-            CompletableFuture<Void> reservation = pool.acquire(bytes);
+            CompletableFuture<Void> reservation = pool.acquireFor(seed % 3, bytes);
             if (random.nextBoolean() && reservation.cancel(false)) continue;
             reservation.join();
             assertTrue(pool.usedBytes() <= 100, "seed " + seed);

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  *
  * <p>Flow control lets a client send one window without asking, so that input is charged to the
  * connections pool, and the request fails if it does not fit. Anything more needs a reservation in
- * the requests pool, for which requests wait in FIFO order. A request never waits for that pool
+ * the requests pool, which waiting connections share fairly. A request never waits for that pool
  * while it holds a part of it.
  *
  * <p>Thread-safe. This monitor is last in the lock order.
@@ -44,9 +44,10 @@ public final class RequestMemory {
     private final ServerMemory memory;
     private final long fixedBytes;
     private final boolean longLived;
+    private final boolean essential;
 
-    /** The connection's count of requests in the reserve; null if this is not one of them. */
-    private final @Nullable AtomicInteger essentialRequests;
+    /** The connection's count of requests in the reserve. Also its key for fair queuing. */
+    private final AtomicInteger essentialRequests;
 
     private final BufferCharge inputCharge;
     private final BufferCharge outputCharge;
@@ -65,10 +66,12 @@ public final class RequestMemory {
             ServerMemory memory,
             long fixedBytes,
             boolean longLived,
-            @Nullable AtomicInteger essentialRequests) {
+            boolean essential,
+            AtomicInteger essentialRequests) {
         this.memory = memory;
         this.fixedBytes = fixedBytes;
         this.longLived = longLived;
+        this.essential = essential;
         this.essentialRequests = essentialRequests;
         this.inputCharge = new BufferCharge(memory);
         this.outputCharge = new BufferCharge(memory);
@@ -80,20 +83,21 @@ public final class RequestMemory {
      * the connection and one for the handler; see {@link #release}.
      *
      * @param target the path and query
-     * @param essentialRequests counts the connection's requests that use the reserve
+     * @param essentialRequests counts the connection's requests that use the reserve; one instance
+     *     per connection
      * @return null if the request must be rejected
      */
     public static @Nullable RequestMemory tryAdmit(
             ServerMemory memory, String target, long fixedBytes, AtomicInteger essentialRequests) {
         boolean longLived = memory.classifier().isLongLived(target);
         if (memory.tryCharge(fixedBytes, longLived ? Priority.LONG_LIVED : Priority.NORMAL)) {
-            return new RequestMemory(memory, fixedBytes, longLived, null);
+            return new RequestMemory(memory, fixedBytes, longLived, false, essentialRequests);
         }
         if (essentialRequests.get() < MAX_ESSENTIAL_REQUESTS
                 && memory.classifier().isEssential(target)
                 && memory.tryCharge(fixedBytes, Priority.ESSENTIAL)) {
             essentialRequests.incrementAndGet();
-            return new RequestMemory(memory, fixedBytes, longLived, essentialRequests);
+            return new RequestMemory(memory, fixedBytes, longLived, true, essentialRequests);
         }
         memory.connections().recordRejection();
         return null;
@@ -217,7 +221,7 @@ public final class RequestMemory {
         inputCharge.close();
         outputCharge.close();
         memory.connections().release(fixedBytes);
-        if (essentialRequests != null) essentialRequests.decrementAndGet();
+        if (essential) essentialRequests.decrementAndGet();
     }
 
     /** Resizes the reservation without waiting. If that fails, the reservation is released. */
@@ -260,7 +264,7 @@ public final class RequestMemory {
     private CompletableFuture<Void> enqueue(long bytes) {
         reservationPool = memory.requests();
         reservationBytes = Math.min(bytes, reservationPool.capacityBytes());
-        reservation = reservationPool.acquire(reservationBytes);
+        reservation = reservationPool.acquireFor(essentialRequests, reservationBytes);
         return reservation;
     }
 

@@ -151,8 +151,8 @@ public final class ServerMemory {
     }
 
     /**
-     * Repeats a charge until it succeeds, for at most 30 s. The pool's FIFO queue is not used,
-     * because it knows no priorities. The caller must hold no uncharged memory while it waits.
+     * Repeats a charge until it succeeds, for at most 30 s. The pool's queue is not used, because
+     * it knows no priorities. The caller must hold no uncharged memory while it waits.
      *
      * @return false after the timeout or an interrupt, or once {@code cancelled} returns true
      */

@@ -141,6 +141,24 @@ final class ServerMemoryTest {
     }
 
     @Test
+    void uploadDoesNotWaitForTheStalledBacklogOfAnotherConnection() {
+        // Each of these messages needs the whole requests pool.
+        byte[] start = Arrays.copyOf(message(100_000), 100);
+        RawHttp2Client stalled = connect();
+        for (int stream = 1; stream < 40; stream += 2) {
+            stalled.headers(stream, TestService.ECHO).data(stream, start, false).send();
+        }
+        RawHttp2Client other = connect();
+        sendData(other.headers(1, TestService.ECHO), Arrays.copyOf(message(50_000), 100));
+        assertFalse(hasFrame(other, Http2Frames.WINDOW_UPDATE));
+
+        passSeconds(stalled, 5);
+        other.runTasks();
+        assertTrue(hasFrame(other, Http2Frames.WINDOW_UPDATE));
+        assertEquals(19, budget.requests().waiterCount());
+    }
+
+    @Test
     void messageWithTooManyFieldsIsNotParsed() {
         RawHttp2Client client = connect();
         client.headers(1, TestService.ECHO)
