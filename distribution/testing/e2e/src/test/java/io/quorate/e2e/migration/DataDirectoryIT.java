@@ -23,6 +23,9 @@ import java.util.Map;
 
 /** Tests what etcd, scripts and later starts find in a data directory. */
 final class DataDirectoryIT {
+    private static final String SNAP_GUARD = "member/snap/.touch: is a directory";
+    private static final String WAL_GUARD = "run-etcdutl-rollback";
+
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
@@ -37,8 +40,12 @@ final class DataDirectoryIT {
                         "--transport=http2");
         etcdctl(first, "put", "key", "value");
         first.kill();
-        assertEtcdRefuses(first.directory(), walFlag);
-        assertEtcdRefuses(first.directory());
+        assertEtcdRefuses(SNAP_GUARD, first.directory(), emptyWalDirFlag());
+        Path snapDir = first.dataDir().resolve("member/snap");
+        Files.delete(snapDir.resolve(".touch/README"));
+        Files.delete(snapDir.resolve(".touch"));
+        assertEtcdRefuses(WAL_GUARD, first.directory(), walFlag);
+        assertEtcdRefuses(WAL_GUARD, first.directory());
 
         Member second = members.createIn(first.directory(), "a", Binaries.quorate(), walFlag);
         second.start();
@@ -46,7 +53,8 @@ final class DataDirectoryIT {
         assertEquals(
                 "format=2\nstorage-log=file\nstorage-state=xodus\ntransport=http2\n",
                 Files.readString(second.dataDir().resolve("member/descriptor")));
-        assertFalse(Files.exists(second.dataDir().resolve("member/snap")));
+        assertFalse(Files.exists(snapDir.resolve("db")));
+        assertTrue(Files.isDirectory(snapDir.resolve(".touch")));
     }
 
     @Test
@@ -59,7 +67,8 @@ final class DataDirectoryIT {
         Member member = members.create("default", Binaries.quorate());
         String dataFlag = "--data-dir=" + member.dataDir();
         run(Binaries.quorateEtcdutl(), "snapshot", "restore", snapshot, dataFlag);
-        assertEtcdRefuses(member.directory());
+        assertEtcdRefuses(SNAP_GUARD, member.directory());
+        assertEtcdRefuses(SNAP_GUARD, member.directory(), emptyWalDirFlag());
 
         String walFlag = "--wal-dir=" + member.dataDir().resolve("member/wal");
         member.addFlags(walFlag).start();
@@ -110,12 +119,16 @@ final class DataDirectoryIT {
         assertTrue(Files.readString(backup.resolve("member/log/STAMP")).contains("xodus"));
     }
 
-    private void assertEtcdRefuses(Path directory, String... flags) {
+    private String emptyWalDirFlag() {
+        return "--wal-dir=" + members.newDirectory("unmounted");
+    }
+
+    private void assertEtcdRefuses(String error, Path directory, String... flags) {
         for (Path executable : List.of(Binaries.etcd37(), Binaries.etcd34())) {
             Member etcd = members.createIn(directory, "etcd", executable, flags);
             etcd.launch();
             assertNotEquals(0, etcd.awaitExit(), etcd::diagnostics);
-            assertTrue(etcd.log().contains("run-etcdutl-rollback"), etcd::diagnostics);
+            assertTrue(etcd.log().contains(error), etcd::diagnostics);
         }
     }
 

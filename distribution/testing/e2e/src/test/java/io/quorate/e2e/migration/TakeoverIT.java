@@ -77,6 +77,10 @@ final class TakeoverIT {
         etcdctl(member, "lease revoke " + lease + ROOT);
         assertEquals("", etcdctl(member, "get leased" + ROOT));
         assertEquals(snapFiles, checksums(etcd.dataDir().resolve("member/backup-etcd-1/snap")));
+
+        member.kill();
+        etcd.addFlags("--wal-dir=" + members.newDirectory("unmounted"));
+        assertStartFails(etcd, "member/snap/.touch: is a directory");
     }
 
     /** The fixtures come from {@code src/test/sh/make-etcd-member.sh}. */
@@ -174,6 +178,8 @@ final class TakeoverIT {
                 run(Binaries.quorateEtcdutl(), "rollback --data-dir=" + etcd.dataDir());
         assertEquals(0, rollback.exitCode(), rollback::stderr);
         etcd.start();
+        rollback = run(Binaries.quorateEtcdutl(), "rollback --data-dir=" + etcd.dataDir());
+        assertEquals(etcd.dataDir() + " is in etcd's format.\n", rollback.stdout());
         etcdctl(etcd, "put c etcd");
         etcd.kill();
 
@@ -214,6 +220,8 @@ final class TakeoverIT {
                                 + etcd.directory().resolve("restored"));
         assertTrue(restore.stderr().contains("converts it in place"), restore::toString);
         assertStartFails(replace(etcd), "use the same --wal-dir as etcd");
+        assertStartFails(
+                members.create("mistyped", Binaries.quorate(), walDirFlag), "check --data-dir");
         assertStartFails(
                 replace(etcd, walDirFlag, "--storage-state=memory"), "does not persist data");
         Path segment = walDir.resolve("0000000000000000-0000000000000000.wal");

@@ -222,7 +222,7 @@ public final class DataDirectory {
                                 layout.logDir()));
     }
 
-    /** etcd creates a database without keys before {@link EtcdGuard} makes it exit. */
+    /** If only the WAL has an {@link EtcdGuard}, etcd creates an empty database and exits. */
     private static boolean hasUsedEtcdDatabase(MemberLayout layout) {
         Path database = layout.snapDir().resolve("db");
         if (database.toFile().length() == 0) return false;
@@ -242,9 +242,9 @@ public final class DataDirectory {
         try {
             EtcdGuard.install(layout);
             if (!hasUsedEtcdDatabase(layout)) Files.deleteIfExists(layout.snapDir().resolve("db"));
-            MemberReplacement.deleteIfEmpty(layout.snapDir());
         } catch (IOException e) {
-            throw StorageException.of("cannot write to " + layout.walDir(), e);
+            throw StorageException.of(
+                    "cannot write to " + layout.snapDir() + " or " + layout.walDir(), e);
         }
     }
 

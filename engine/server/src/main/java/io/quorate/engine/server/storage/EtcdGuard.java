@@ -6,18 +6,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 
 /**
- * An entry in the WAL directory that keeps etcd from starting, whatever else the directory holds.
+ * Directories that keep etcd from starting, whatever else the member's directories hold.
  *
  * <p>etcd bootstraps a new, empty member unless its WAL directory has a {@code *.wal} entry. It
- * ignores any text after a valid segment name, so it takes the guard for its newest segment. The
- * guard is a directory, so reading it fails, and etcd exits with an error that shows the name. The
- * guard also tells scripts that test for {@code member/wal} that the member is initialized.
+ * ignores any text after a valid segment name, so it takes the WAL guard for its newest segment.
+ * Reading it fails, and etcd exits with an error that shows the name. This guard also tells scripts
+ * that test for {@code member/wal} that the member is initialized.
+ *
+ * <p>etcd does not see that guard if its {@code --wal-dir} is another directory, or a volume that
+ * is not mounted. But before it opens its database or its WAL, etcd checks that {@code member/snap}
+ * is writable by creating the file {@code .touch} there, and exits if a directory has that name.
  */
 final class EtcdGuard {
+    /** The name of the guard in a WAL directory. */
     static final String NAME =
             "ffffffffffffffff-0000000000000000.wal.quorate-data.run-etcdutl-rollback.wal";
+
+    /** The name of the guard in {@code member/snap}. */
+    static final String SNAP_NAME = ".touch";
 
     private static final String README =
             """
@@ -28,29 +37,42 @@ final class EtcdGuard {
 
     private EtcdGuard() {}
 
-    /** Guards the default WAL directory and the configured one. Durable on return. */
+    /** Guards {@code member/snap} and both WAL directories. Durable on return. */
     static void install(MemberLayout layout) throws IOException {
-        for (Path walDir : List.of(layout.defaultWalDir(), layout.walDir())) {
-            if (Files.exists(walDir.resolve(NAME))) continue;
-            boolean existed = Files.exists(walDir);
-            install(walDir);
-            if (!existed) layout.inheritOwner(walDir);
-            layout.inheritOwner(walDir.resolve(NAME));
+        for (Path guard : guards(layout)) {
+            if (Files.isDirectory(guard)) continue;
+            Path parent = Objects.requireNonNull(guard.getParent());
+            boolean existed = Files.exists(parent);
+            Files.deleteIfExists(guard); // a killed etcd may have left its .touch file
+            create(guard);
+            if (!existed) layout.inheritOwner(parent);
+            layout.inheritOwner(guard);
         }
     }
 
-    /** Guards one directory, and creates it if necessary. Durable on return. */
-    static void install(Path walDir) throws IOException {
-        DurableFiles.createDirectories(walDir.resolve(NAME), DataDirectory.OWNER_ONLY);
+    /** Creates one guard, and its parent directory if necessary. Durable on return. */
+    static void create(Path guard) throws IOException {
+        DurableFiles.createDirectories(guard, DataDirectory.OWNER_ONLY);
         // Some copying tools skip empty directories.
-        Files.writeString(walDir.resolve(NAME).resolve("README"), README);
+        Files.writeString(guard.resolve("README"), README);
     }
 
     static void remove(MemberLayout layout) throws IOException {
-        for (Path walDir : List.of(layout.defaultWalDir(), layout.walDir())) {
-            if (!Files.exists(walDir.resolve(NAME))) continue;
-            DurableFiles.deleteTree(walDir.resolve(NAME));
-            DurableFiles.syncDirectory(walDir);
+        for (Path guard : guards(layout).reversed()) {
+            if (!Files.isDirectory(guard)) continue;
+            DurableFiles.deleteTree(guard);
+            DurableFiles.syncDirectory(Objects.requireNonNull(guard.getParent()));
         }
+    }
+
+    static boolean isGuard(String name) {
+        return name.equals(NAME) || name.equals(SNAP_NAME);
+    }
+
+    private static List<Path> guards(MemberLayout layout) {
+        return List.of(
+                layout.snapDir().resolve(SNAP_NAME),
+                layout.defaultWalDir().resolve(NAME),
+                layout.walDir().resolve(NAME));
     }
 }

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * member/descriptor   Quorate: {@link MemberDescriptor}
  * member/state/       Quorate: the state store
  * member/log/         Quorate: the Raft log, unless it is in the WAL directory
- * member/snap/        etcd: the database and the snapshot files
+ * member/snap/        etcd's database and snapshot files, or {@link EtcdGuard}
  * member/wal/         the default WAL directory: etcd's WAL, or {@link EtcdGuard}
  * member/backup-X-N/  the files that a {@link MemberReplacement} has replaced
  * </pre>
@@ -100,7 +100,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     /** Returns the names in a directory that belong to a storage plugin or to etcd. */
     static Set<String> listData(Path directory) {
         Set<String> names = DataDirectory.listNamesExceptLostAndFound(directory);
-        names.removeIf(name -> name.equals(EtcdGuard.NAME) || MemberReplacement.isReserved(name));
+        names.removeIf(name -> EtcdGuard.isGuard(name) || MemberReplacement.isReserved(name));
         return names;
     }
 

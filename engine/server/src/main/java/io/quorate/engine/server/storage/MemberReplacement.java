@@ -303,7 +303,7 @@ public final class MemberReplacement implements AutoCloseable {
         if (layout.isEtcdFormat()) EtcdGuard.remove(layout);
     }
 
-    static void deleteIfEmpty(Path directory) throws IOException {
+    private static void deleteIfEmpty(Path directory) throws IOException {
         try {
             if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) Files.delete(directory);
         } catch (FileSystemException e) {

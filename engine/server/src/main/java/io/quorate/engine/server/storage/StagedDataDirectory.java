@@ -187,8 +187,9 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     /** Publishes the data directory atomically and durably. Both stores must be closed. */
     public void commit() throws IOException {
-        EtcdGuard.install(stagingDir.resolve("wal"));
-        if (hasSeparateLogDir) EtcdGuard.install(logDir);
+        EtcdGuard.create(stagingDir.resolve("snap").resolve(EtcdGuard.SNAP_NAME));
+        EtcdGuard.create(stagingDir.resolve("wal").resolve(EtcdGuard.NAME));
+        if (hasSeparateLogDir) EtcdGuard.create(logDir.resolve(EtcdGuard.NAME));
         DurableFiles.publish(stagingDir, memberDir);
         committed = true;
         // A crash may leave these three empty files behind; nothing reads them after the rename.

@@ -154,9 +154,11 @@ public final class Takeover {
     private void requireSupportedRelease() throws IOException {
         if (!Files.exists(database)) {
             throw new ConfigException(
-                    ("%s is missing; restore it, or remove this member and add it again with an"
-                                    + " empty data directory. For the data of etcd 2, see %s")
-                            .formatted(database, V2_GUIDE));
+                    ("%s is missing, but %s has etcd's WAL; check --data-dir and that its volume is"
+                                    + " mounted. If the file is lost, restore it, or remove this"
+                                    + " member and add it again with an empty data directory. For"
+                                    + " the data of etcd 2, see %s")
+                            .formatted(database, layout.walDir(), V2_GUIDE));
         }
         try (BoltFile file = BoltFile.open(database);
                 ReadView view = new BoltStateStore(file).view()) {

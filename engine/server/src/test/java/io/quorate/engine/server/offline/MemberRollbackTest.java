@@ -2,7 +2,6 @@ package io.quorate.engine.server.offline;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +10,7 @@ import io.quorate.engine.formats.datadir.EtcdMember;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 
 /** Checks the Raft state that a rollback hands to etcd. {@code InPlaceMigrationIT} runs etcd. */
 @Timeout(120)
@@ -135,7 +136,8 @@ class MemberRollbackTest {
     private void assertRejectedForItsProtocolVersion() {
         String message = assertThrows(ConfigException.class, this::rollBack).getMessage();
         assertTrue(message.contains("start the member with --transport=rafthttp"), message);
-        assertFalse(Files.exists(layout.snapDir()));
+        Set<String> names = DataDirectory.listNames(layout.snapDir());
+        assertTrue(Set.of(".touch").containsAll(names), names::toString);
     }
 
     private Optional<MemberRollback.Result> rollBack() throws IOException {

@@ -62,6 +62,7 @@ class DataDirectoryFormatTest {
         assertEquals(
                 "" + MemberDescriptor.FORMAT, MemberDescriptor.readFields(layout).get("format"));
         assertTrue(Files.exists(layout.walDir().resolve(EtcdGuard.NAME)));
+        assertTrue(Files.isDirectory(layout.snapDir().resolve(EtcdGuard.SNAP_NAME)));
     }
 
     @ParameterizedTest

@@ -58,12 +58,12 @@ class MemberReplacementTest {
             assertEquals(2, after.values().stream().filter("old"::equals).count(), after::toString);
         }
         assertEquals(kind == Kind.ROLLBACK, layout.isEtcdFormat());
-        assertEquals(kind != Kind.ROLLBACK, isGuarded(layout));
+        assertEquals(kind == Kind.ROLLBACK ? 0 : 2, countGuards(layout));
 
         boolean committed = false;
         for (Path crash : crashes) {
             MemberLayout crashed = layout(crash, walDir);
-            assertTrue(isGuarded(crashed), crash::toString);
+            assertEquals(2, countGuards(crashed), crash::toString);
             committed |= MemberReplacement.isPending(crashed);
             MemberLock.acquire(crashed).close();
             assertEquals(committed ? after : before, files(crash), crash::toString);
@@ -80,6 +80,15 @@ class MemberReplacementTest {
         write(crash.resolve("data/member/snap/db"), "empty");
         MemberLock.acquire(layout(crash, null)).close();
         assertEquals(files(root), files(crash));
+    }
+
+    @Test
+    void guardReplacesTheTouchFileOfAKilledEtcd() throws IOException {
+        MemberLayout layout = layout(directory, null);
+        createMember(layout, Kind.TAKEOVER);
+        write(layout.snapDir().resolve(".touch"), "");
+        replace(layout, Kind.TAKEOVER, () -> {});
+        assertEquals(2, countGuards(layout));
     }
 
     @Test
@@ -153,8 +162,12 @@ class MemberReplacementTest {
                 root.resolve("data"), Optional.ofNullable(walDir).map(root::resolve));
     }
 
-    private static boolean isGuarded(MemberLayout layout) {
-        return Files.exists(layout.walDir().resolve(EtcdGuard.NAME));
+    private static long countGuards(MemberLayout layout) {
+        return Stream.of(
+                        layout.snapDir().resolve(EtcdGuard.SNAP_NAME),
+                        layout.walDir().resolve(EtcdGuard.NAME))
+                .filter(Files::isDirectory)
+                .count();
     }
 
     private static void createMember(MemberLayout layout, Kind kind) throws IOException {
