@@ -274,7 +274,7 @@ class SnapshotIT {
 
     private static String withoutExtensions(String help) {
         String flags = "into|no-ttl|plugins-dir|storage-\\w+|transformer|v2-keys|wal-dir";
-        return help.replaceAll("(?m)^ +(backup|--(" + flags + ")) .*\n", "")
+        return help.replaceAll("(?m)^ +(backup|rollback|--(" + flags + ")) .*\n", "")
                 .replaceAll("(?m)^( +(-\\w, )?--\\S+( \\S+)?) {2,}", "$1   ");
     }
 
