@@ -19,8 +19,8 @@ import java.util.function.LongPredicate;
  * <p>A <em>legacy</em> peer does not follow the cluster protocol version. Its rules depend on its
  * transport: version 0 with etcd's peer protocol, and version 1 otherwise. Any peer can be replaced
  * by a legacy one while a message is in flight. The gate therefore marks each message that a legacy
- * peer must not process as {@linkplain Envelope#restricted restricted}, whoever the receiver is
- * believed to be.
+ * peer must not process as {@linkplain Envelope#restricted restricted}, regardless of the
+ * receiver's last known version.
  *
  * <p>A message with an entry that changes the version is always restricted. By the log matching
  * property (Raft paper, section 5.3), a legacy peer then accepts no later entry either.

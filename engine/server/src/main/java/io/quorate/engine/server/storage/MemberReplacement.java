@@ -129,7 +129,7 @@ public final class MemberReplacement implements AutoCloseable {
         if (canonical(layout.memberDir()).startsWith(canonical(directory))) {
             throw new ConfigException(
                     ("the WAL directory %s contains the member's other data; move the log to a"
-                                    + " directory of its own, and name that with --wal-dir")
+                                    + " separate directory, and set --wal-dir to that path")
                             .formatted(directory));
         }
         createDirectory(directory);
