@@ -17,9 +17,11 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage</artifactId>
     </dependency>
+    <!-- The plugin's build chooses the version: JUnit 5.11 or later. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 </project>

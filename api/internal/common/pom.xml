@@ -12,6 +12,11 @@
   <name>Quorate api/internal/common</name>
   <description>Utilities shared by all modules: URLs, Go-compatible value formats, JSON and durable file operations.</description>
 
+  <properties>
+    <!-- Tests capture the output of System.Logger. -->
+    <test.jvm.args>--add-modules java.logging --add-reads io.quorate.api.common=java.logging</test.jvm.args>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>tools.jackson.core</groupId>
