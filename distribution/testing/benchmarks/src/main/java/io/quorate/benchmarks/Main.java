@@ -52,6 +52,8 @@ load             throughput and latency of unary requests
   --duration SECONDS  measurement window (10)
   --total N           measure N requests instead of a duration
   --rounds N          times each server is started and measured (3)
+production       a Kubernetes-style workload on --keys (60000) objects of 2 to 6 kB, through
+                 etcd's Go client, on --members (3) with mutual TLS; requires go and openssl
 steady           puts and reads at a fixed rate and 100 watches, from cluster start
   --rate LIST         puts per second, each on a new cluster (100,500,2000)
   --members N         cluster size (3)
@@ -158,7 +160,7 @@ jmh              runs the microbenchmarks; see the README
         switch (args.getFirst()) {
             case "state", "log", "member" -> runStorageBenchmark(args);
             case "all" -> runSuite(args.subList(1, args.size()));
-            case "report" -> report(ReportOptions.parse(args, home()));
+            case "report" -> report(ReportOptions.parse(args, BenchmarkOptions.home()));
             default -> runScenario(BenchmarkOptions.parse(args));
         }
     }
@@ -180,7 +182,7 @@ jmh              runs the microbenchmarks; see the README
     }
 
     private static void runSuite(List<String> args) throws IOException {
-        BenchmarkSuite.Config config = BenchmarkSuite.Config.parse(args, home());
+        BenchmarkSuite.Config config = BenchmarkSuite.Config.parse(args, BenchmarkOptions.home());
         List<String> failures = BenchmarkSuite.run(config);
         if (Files.exists(config.reportPage())) {
             report(new ReportOptions(config.resultsDirectory(), Optional.of(config.reportPage())));
@@ -208,12 +210,6 @@ jmh              runs the microbenchmarks; see the README
             System.out.printf(
                     "### %s%n%n%s%n", results.name(), MarkdownTables.table(List.of(results)));
         }
-    }
-
-    /** Returns the directory of the {@code run} script. */
-    private static Path home() {
-        return Path.of(
-                System.getProperty("quorate.benchmarks.home", "distribution/testing/benchmarks"));
     }
 
     private static void runStorageBenchmark(List<String> args)

@@ -19,6 +19,7 @@ public final class BenchmarkOptions {
     /** The scenarios that benchmark server processes, with their individual defaults. */
     public enum Mode {
         LOAD(3, 10_000, 64, 5, 10),
+        PRODUCTION(3, 60_000, 50, 3, 1),
         STEADY(1, 10_000, 1, 10, 20),
         RESTART(1, 10_000, 1, 10, 60),
         GAP(1, 1_000_000, 1, 10, 600),
@@ -61,7 +62,7 @@ public final class BenchmarkOptions {
 
         private int defaultMembers() {
             return switch (this) {
-                case STEADY, RESTART, GAP, IDLE, FAILOVER, OVERLOAD, FOOTPRINT -> 3;
+                case PRODUCTION, STEADY, RESTART, GAP, IDLE, FAILOVER, OVERLOAD, FOOTPRINT -> 3;
                 default -> 1;
             };
         }
@@ -267,6 +268,12 @@ public final class BenchmarkOptions {
         return new BenchmarkOptions(mode, extendedArgs);
     }
 
+    /** Returns the directory of the {@code run} script. */
+    public static Path home() {
+        return Path.of(
+                System.getProperty("quorate.benchmarks.home", "distribution/testing/benchmarks"));
+    }
+
     public Mode mode() {
         return mode;
     }
@@ -390,6 +397,7 @@ public final class BenchmarkOptions {
                 + switch (mode) {
                     case LOAD ->
                             profiles.size() * workloads.size() * windowSeconds + populateSeconds;
+                    case PRODUCTION -> windowSeconds + 30 * populateSeconds;
                     case GAP, OVERLOAD, FOOTPRINT -> windowSeconds + members * populateSeconds;
                     case JSON ->
                             profiles.size() * workloads.size() * 2 * windowSeconds

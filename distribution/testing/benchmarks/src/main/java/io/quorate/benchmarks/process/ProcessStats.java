@@ -32,13 +32,20 @@ public record ProcessStats(long pid) {
         return statusBytes("RssAnon:");
     }
 
+    /** Returns the bytes that the process has written to storage. */
+    long writtenBytes() throws IOException {
+        return readField("io", "write_bytes:");
+    }
+
     private long statusBytes(String field) throws IOException {
-        for (String line : Files.readAllLines(procFile("status"))) {
-            if (line.startsWith(field)) {
-                return Long.parseLong(line.replaceAll("\\D", "")) * 1024;
-            }
+        return readField("status", field) * 1024;
+    }
+
+    private long readField(String file, String field) throws IOException {
+        for (String line : Files.readAllLines(procFile(file))) {
+            if (line.startsWith(field)) return Long.parseLong(line.replaceAll("\\D", ""));
         }
-        throw new IOException("no " + field + " in " + procFile("status"));
+        throw new IOException("no " + field + " in " + procFile(file));
     }
 
     private Path procFile(String file) {

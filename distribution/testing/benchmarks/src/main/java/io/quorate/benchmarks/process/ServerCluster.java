@@ -10,6 +10,7 @@ import io.quorate.benchmarks.timing.Sleep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
@@ -47,11 +48,28 @@ public final class ServerCluster implements AutoCloseable {
             int totalMembers,
             int initialMembers)
             throws IOException {
+        this(
+                options,
+                server,
+                commandPrefix,
+                options.serverFlags(),
+                ServerProcess.Member.allocate(totalMembers),
+                initialMembers);
+    }
+
+    private ServerCluster(
+            BenchmarkOptions options,
+            BenchmarkOptions.Server server,
+            List<String> commandPrefix,
+            List<String> flags,
+            List<ServerProcess.Member> members,
+            int initialMembers)
+            throws IOException {
         this.server = server;
         this.commandPrefix = commandPrefix;
-        this.flags = options.serverFlags();
+        this.flags = flags;
         this.directory = Files.createTempDirectory(options.directory(), "benchmark-");
-        this.members = ServerProcess.Member.allocate(totalMembers);
+        this.members = members;
         this.initialMembers = initialMembers;
         try {
             for (int i = 0; i < initialMembers; i++) processes.add(startMember(i));
@@ -60,6 +78,20 @@ public final class ServerCluster implements AutoCloseable {
             close();
             throw e;
         }
+    }
+
+    /**
+     * Bootstraps a cluster that requires mutual TLS. The methods of this class that send requests
+     * cannot be used with it.
+     */
+    public static ServerCluster withMutualTls(
+            BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
+            throws IOException {
+        List<String> flags = new ArrayList<>(tls.serverFlags());
+        flags.addAll(options.serverFlags());
+        List<ServerProcess.Member> members =
+                ServerProcess.Member.allocate(options.members(), "https");
+        return new ServerCluster(options, server, List.of(), flags, members, members.size());
     }
 
     private ServerProcess startMember(int index) throws IOException {
@@ -179,6 +211,13 @@ public final class ServerCluster implements AutoCloseable {
     public long peakResidentBytes() throws IOException {
         long sum = 0;
         for (ServerProcess process : processes) sum += process.peakResidentBytes();
+        return sum;
+    }
+
+    /** Returns the total number of bytes that the members have written to storage. */
+    public long writtenBytes() throws IOException {
+        long sum = 0;
+        for (ServerProcess process : processes) sum += process.writtenBytes();
         return sum;
     }
 

@@ -34,22 +34,26 @@ public final class ServerProcess implements AutoCloseable {
     private final Process process;
     private final long startedNanos;
 
-    /** A member's name and ports, which stay the same across restarts. */
-    public record Member(String name, int clientPort, int peerPort) {
+    /** A member's name and addresses, which stay the same across restarts. */
+    public record Member(String name, String scheme, int clientPort, int peerPort) {
         public String peerUrl() {
             return url(peerPort);
         }
 
-        private String clientUrl() {
+        public String clientUrl() {
             return url(clientPort);
         }
 
-        private static String url(int port) {
-            return "http://127.0.0.1:" + port;
+        private String url(int port) {
+            return scheme + "://127.0.0.1:" + port;
         }
 
-        /** Returns members with ports that are currently free. */
+        /** Returns plaintext members with ports that are currently free. */
         public static List<Member> allocate(int count) {
+            return allocate(count, "http");
+        }
+
+        static List<Member> allocate(int count, String scheme) {
             List<ServerSocket> sockets = new ArrayList<>();
             try {
                 // Keep all sockets open at once, so that no port is allocated twice.
@@ -60,7 +64,7 @@ public final class ServerProcess implements AutoCloseable {
                 for (int i = 0; i < count; i++) {
                     int clientPort = sockets.get(2 * i).getLocalPort();
                     int peerPort = sockets.get(2 * i + 1).getLocalPort();
-                    members.add(new Member("m" + (i + 1), clientPort, peerPort));
+                    members.add(new Member("m" + (i + 1), scheme, clientPort, peerPort));
                 }
                 for (ServerSocket socket : sockets) socket.close();
                 return members;
@@ -193,6 +197,11 @@ public final class ServerProcess implements AutoCloseable {
     /** Returns the resident memory that is not backed by a file, in bytes. */
     long anonymousBytes() throws IOException {
         return stats().anonymousBytes();
+    }
+
+    /** Returns the bytes that the process has written to storage. */
+    long writtenBytes() throws IOException {
+        return stats().writtenBytes();
     }
 
     private ProcessStats stats() {

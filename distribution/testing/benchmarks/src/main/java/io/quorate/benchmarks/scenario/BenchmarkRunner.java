@@ -58,6 +58,7 @@ public final class BenchmarkRunner {
     public static Scenario scenarioFor(BenchmarkOptions.Mode mode) {
         return switch (mode) {
             case LOAD, JSON -> LoadScenarios::measure;
+            case PRODUCTION -> ProductionScenario::measure;
             case STEADY -> SteadyLoadScenarios::measureAfterStartup;
             case RESTART -> SteadyLoadScenarios::measureRollingRestart;
             case GAP -> SteadyLoadScenarios::measureDuringMaintenance;

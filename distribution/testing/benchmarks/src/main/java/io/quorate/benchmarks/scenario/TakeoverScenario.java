@@ -4,11 +4,11 @@ import io.quorate.benchmarks.client.GrpcConnections;
 import io.quorate.benchmarks.client.LoadProfile;
 import io.quorate.benchmarks.client.Rpcs;
 import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.Commands;
 import io.quorate.benchmarks.process.ServerProcess;
 import io.quorate.benchmarks.report.Report;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -87,10 +87,6 @@ final class TakeoverScenario {
             throws IOException {
         List<String> command = new ArrayList<>(List.of(arguments));
         command.addFirst(etcd.executable().resolveSibling(tool).toString());
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (process.onExit().join().exitValue() != 0) {
-            throw new IOException(String.join(" ", command) + " failed:\n" + output);
-        }
+        Commands.run(command);
     }
 }

@@ -1,0 +1,114 @@
+package io.quorate.benchmarks.scenario;
+
+import io.quorate.benchmarks.client.LoadProfile;
+import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.Commands;
+import io.quorate.benchmarks.process.SelfSignedCertificate;
+import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.process.ServerProcess;
+import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.report.Report.Metric;
+import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.timing.Sleep;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Runs a Kubernetes-style workload against a cluster with mutual TLS, through etcd's Go client. The
+ * workload and its output format are defined in {@code src/main/go/main.go}. Requires the {@code
+ * go} and {@code openssl} commands.
+ */
+final class ProductionScenario {
+    /** Phases with fewer operations are reported without latency quantiles. */
+    private static final int MIN_OPERATIONS_FOR_QUANTILES = 100;
+
+    private static final double MEBIBYTE = 1 << 20;
+
+    private ProductionScenario() {}
+
+    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
+        Path program = buildClient();
+        Path directory = Files.createTempDirectory(options.directory(), "benchmark-");
+        try {
+            SelfSignedCertificate tls = SelfSignedCertificate.generate(directory);
+            try (ServerCluster cluster = ServerCluster.withMutualTls(options, server, tls)) {
+                Sleep.millis(options.warmUp().toMillis());
+                int objects = options.profile().keys();
+                Process client =
+                        new ProcessBuilder(
+                                        program.toString(),
+                                        "-endpoints=" + endpoints(cluster),
+                                        "-cert=" + tls.certificate(),
+                                        "-key=" + tls.key(),
+                                        "-objects=" + objects)
+                                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                                .start();
+                String load = LoadProfile.pluralize(objects, "object");
+                try {
+                    recordPhases(client, cluster, report, server.name(), load);
+                } finally {
+                    client.destroyForcibly();
+                }
+                double perMember = MEBIBYTE * cluster.size();
+                double peak = cluster.peakResidentBytes() / perMember;
+                double written = cluster.writtenBytes() / perMember;
+                report.add(server.name(), "per member", load, Metric.PEAK_RSS, peak);
+                report.add(server.name(), "per member", load, Metric.DISK_WRITES, written);
+            }
+        } finally {
+            ServerProcess.deleteRecursively(directory);
+        }
+    }
+
+    /** Builds the Go program unless it is up to date, and returns its path. */
+    private static Path buildClient() throws IOException {
+        Path home = BenchmarkOptions.home().toAbsolutePath();
+        Path program = home.resolve("target/production-client");
+        String sources = home.resolve("src/main/go").toString();
+        Commands.run(
+                List.of("go", "-C", sources, "build", "-buildvcs=false", "-o", program.toString()));
+        return program;
+    }
+
+    private static String endpoints(ServerCluster cluster) {
+        return IntStream.range(0, cluster.size())
+                .mapToObj(i -> cluster.member(i).clientUrl())
+                .collect(Collectors.joining(","));
+    }
+
+    private static void recordPhases(
+            Process client, ServerCluster cluster, Report report, String server, String load)
+            throws IOException {
+        try (BufferedReader lines = client.inputReader(StandardCharsets.UTF_8);
+                OutputStream acknowledgements = client.getOutputStream()) {
+            long cpuNanos = cluster.cpuNanos();
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                double cpuMillis = (cluster.cpuNanos() - cpuNanos) / 1e6;
+                String[] fields = line.split("\t");
+                String phase = fields[0];
+                report.add(server, phase, load, Metric.MILLIS, Long.parseLong(fields[1]) / 1e6);
+                report.add(server, phase, load, Metric.SERVER_CPU, cpuMillis);
+                Histogram latencies = new Histogram();
+                for (int i = 2; i < fields.length; i++) latencies.record(Long.parseLong(fields[i]));
+                if (latencies.count() >= MIN_OPERATIONS_FOR_QUANTILES) {
+                    report.add(server, phase, load, Metric.P99, latencies.quantile(0.99) / 1e3);
+                }
+                cpuNanos = cluster.cpuNanos();
+                acknowledgements.write('\n');
+                acknowledgements.flush();
+            }
+        }
+        if (client.onExit().join().exitValue() != 0) {
+            throw new IOException("the workload failed on " + server + "; see the error above");
+        }
+    }
+}
