@@ -32,6 +32,7 @@
     <module>spi/storage</module>
     <module>spi/transport</module>
     <module>spi/discovery</module>
+    <module>spi/authentication</module>
     <module>spi/audit</module>
     <module>api/internal/metrics</module>
     <module>engine/services/common</module>
@@ -568,6 +569,16 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-transports-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-authentication</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-authentication-tck</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -1,12 +1,17 @@
 package io.quorate.engine.auth;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.time.InstantSource;
@@ -35,6 +40,9 @@ import java.util.function.Supplier;
  * proposal that it has since applied. Every entry that it applies afterwards was committed later
  * than that time. Logins applied before the first sync point yield no token. No wall clock is
  * involved.
+ *
+ * <p>Users without a local account, and tokens that no member has issued, are {@linkplain
+ * #delegateTo delegated} to the authentication plugins, if there are any.
  */
 public final class Authentication {
     private static final long PURGE_INTERVAL_NANOS = 1_000_000_000;
@@ -73,6 +81,7 @@ public final class Authentication {
     private volatile long appliedIndex;
     private volatile boolean closed;
     private volatile long lastPurgeNanos;
+    private volatile @Nullable AuthenticationPlugins plugins;
 
     /**
      * Creates the authenticator.
@@ -124,6 +133,11 @@ public final class Authentication {
         this.oldestKnownRevision = authRevision;
     }
 
+    /** Sets the plugins of this member. Call it at most once, before clients are served. */
+    public void delegateTo(AuthenticationPlugins authenticationPlugins) {
+        plugins = authenticationPlugins;
+    }
+
     /**
      * Runs an operation and, if it succeeds, records its start time as a sync point.
      *
@@ -147,12 +161,17 @@ public final class Authentication {
      *
      * @return a future that fails with {@code INVALID_AUTH_TOKEN} if this member does not know the
      *     token; with {@code AUTH_OLD_REVISION} if it was issued before its user's password
-     *     changed, its user was deleted or auth was disabled; or with {@code OVERLOADED} or {@code
-     *     STOPPED}
+     *     changed, its user was deleted or auth was disabled; or with {@code OVERLOADED}, {@code
+     *     STOPPED}, {@code AUTH_PLUGIN_FAILED} or {@code EXTERNAL_USERS_UNSUPPORTED}
      */
     public CompletableFuture<Caller> resolveCaller(String token) {
         if (!state.auth().enabled()) {
             return CompletableFuture.completedFuture(Caller.ANONYMOUS);
+        }
+        AuthenticationPlugins delegate = plugins;
+        if (delegate != null && !tokenProvider.hasOwnFormat(token)) {
+            return delegate.verifyToken(token)
+                    .thenApply(session -> requireSupported(session.toCaller(authRevision)));
         }
         OptionalLong requiredIndex = tokenProvider.requiredIndex(token);
         if (requiredIndex.isEmpty()) {
@@ -182,10 +201,18 @@ public final class Authentication {
         if (caller.authRevision() < currentRevision && !hasSameCredentials(caller)) {
             throw EtcdError.AUTH_OLD_REVISION.exception();
         }
+        return requireSupported(caller);
+    }
+
+    private Caller requireSupported(Caller caller) {
+        if (caller.isExternal() && !state.protocol().supportsExternalUsers()) {
+            throw EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception();
+        }
         return caller;
     }
 
     private boolean hasSameCredentials(Caller caller) {
+        if (caller.isExternal()) return caller.authRevision() >= oldestKnownRevision;
         long credentialRevision = credentialRevisions.getOrDefault(caller.user(), 0L);
         return caller.authRevision() >= Math.max(credentialRevision, oldestKnownRevision)
                 && state.auth().hasUser(caller.user());
@@ -232,6 +259,42 @@ public final class Authentication {
     }
 
     /**
+     * Returns whether the plugins verify the password of a user. They never do for a local user.
+     * Call this after a ReadIndex request, so that all local users are known.
+     */
+    public boolean isDelegated(String user) {
+        AuthState auth = state.auth();
+        return plugins != null && auth.enabled() && !auth.hasUser(user);
+    }
+
+    /**
+     * Verifies the password of a {@linkplain #isDelegated delegated} user.
+     *
+     * @return a future with the login command, which fails with {@code AUTH_FAILED}, {@code
+     *     AUTH_PLUGIN_FAILED} or {@code OVERLOADED}
+     */
+    public CompletableFuture<AuthCommand.ExternalLogin> newExternalLoginCommand(
+            String user, String password) {
+        return requireNonNull(plugins)
+                .verifyPassword(user, password)
+                .thenApply(session ->
+                        new AuthCommand.ExternalLogin(
+                                session.user(),
+                                session.roles(),
+                                session.expiry(),
+                                tokenProvider.newPrefix()));
+    }
+
+    /** Like {@link #issueToken}, for an external user. */
+    public String issueExternalToken(AuthCommand.ExternalLogin login, Result.Authenticated result) {
+        return tokenProvider.issue(sessionOf(login), login.tokenPrefix(), result);
+    }
+
+    private static ExternalSession sessionOf(AuthCommand.ExternalLogin login) {
+        return new ExternalSession(login.user(), login.roles(), login.expiry());
+    }
+
+    /**
      * Updates the tokens after a command has been applied. A call to {@link #onAppliedIndex}
      * follows.
      */
@@ -241,6 +304,15 @@ public final class Authentication {
                 if (hasSyncPoint) {
                     tokenProvider.register(
                             user, prefix, (Result.Authenticated) result, syncPointNanos.get());
+                }
+            }
+            case AuthCommand.ExternalLogin login -> {
+                if (hasSyncPoint) {
+                    tokenProvider.register(
+                            sessionOf(login),
+                            login.tokenPrefix(),
+                            (Result.Authenticated) result,
+                            syncPointNanos.get());
                 }
             }
             case AuthCommand.Disable disable -> invalidateAll();

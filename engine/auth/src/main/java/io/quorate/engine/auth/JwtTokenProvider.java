@@ -10,11 +10,13 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.spi.authentication.Identity;
 
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -25,6 +27,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * JSON Web Tokens (RFC 7519), which any member with the key can verify without shared state. A
  * token carries the auth revision, which {@link Authentication} compares with that of the user's
  * credentials.
+ *
+ * <p>The token of an external user has its identity in the claim {@code external}. Its other claims
+ * are those of an anonymous caller, so that etcd cannot mistake it for the token of a local user.
  */
 final class JwtTokenProvider implements TokenProvider {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.auth");
@@ -63,13 +68,39 @@ final class JwtTokenProvider implements TokenProvider {
 
     @Override
     public String issue(String user, String prefix, Result.Authenticated result) {
-        if (!keys.canSign()) {
-            throw EtcdError.VERIFY_ONLY.exception();
-        }
         long expiry = wallClock.instant().plus(ttl).getEpochSecond();
         JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
         claims.name("revision").unsigned(result.authRevision()).name("username").value(user);
-        return keys.sign(new Payload(claims.endObject().toString())).serialize();
+        return sign(claims.endObject());
+    }
+
+    @Override
+    public String issue(ExternalSession session, String prefix, Result.Authenticated result) {
+        long expiry = Math.min(session.expiry(), wallClock.instant().plus(ttl).getEpochSecond());
+        JsonWriter claims = JsonWriter.goCompatible().beginObject().name("exp").value(expiry);
+        claims.name("revision").unsigned(0).name("username").value("");
+        claims.name("external").beginObject().name("user").value(session.user());
+        claims.name("revision").unsigned(result.authRevision()).name("roles").beginArray();
+        for (String role : session.roles()) claims.value(role);
+        return sign(claims.endArray().endObject().endObject());
+    }
+
+    private String sign(JsonWriter claims) {
+        if (!keys.canSign()) throw EtcdError.VERIFY_ONLY.exception();
+        return keys.sign(new Payload(claims.toString())).serialize();
+    }
+
+    @Override
+    public boolean hasOwnFormat(String token) {
+        if (claimsCache.containsKey(token)) return true;
+        try {
+            Map<?, ?> claims = parse(token).getPayload().toJSONObject();
+            return claims != null
+                    && claims.containsKey("username")
+                    && claims.containsKey("revision");
+        } catch (RuntimeException malformed) {
+            return false;
+        }
     }
 
     @Override
@@ -102,12 +133,20 @@ final class JwtTokenProvider implements TokenProvider {
         if (claims == null) {
             throw new IllegalArgumentException("token is malformed: not a JSON object");
         }
-        if (cachedBytes.addAndGet(ENTRY_BYTES + 2L * token.length()) > maxBytes) {
+        if (cachedBytes.addAndGet(cachedSize(token, claims)) > maxBytes) {
             claimsCache.clear();
             cachedBytes.set(0);
         }
         claimsCache.put(token, claims);
         return claims;
+    }
+
+    private static long cachedSize(String token, Map<?, ?> claims) {
+        long bytes = ENTRY_BYTES + 2L * token.length();
+        return claims.get("external") instanceof Map<?, ?> external
+                        && external.get("roles") instanceof List<?> roles
+                ? bytes + ENTRY_BYTES + 64L * roles.size()
+                : bytes;
     }
 
     private Caller verifyAndGetCaller(String token) {
@@ -125,7 +164,22 @@ final class JwtTokenProvider implements TokenProvider {
         if (!(claims.get("revision") instanceof Number revision)) {
             throw new IllegalArgumentException("failed to obtain revision claims from jwt token");
         }
-        return new Caller(user, revision.longValue());
+        return user.isEmpty() && claims.get("external") instanceof Map<?, ?> external
+                ? externalCaller(external)
+                : new Caller(user, revision.longValue());
+    }
+
+    private static Caller externalCaller(Map<?, ?> claim) {
+        if (claim.get("user") instanceof String user
+                && claim.get("revision") instanceof Number revision
+                && claim.get("roles") instanceof List<?> roles
+                && !roles.isEmpty()
+                && roles.size() <= Identity.MAX_ROLES
+                && roles.stream().allMatch(String.class::isInstance)) {
+            return new Caller(
+                    user, revision.longValue(), roles.stream().map(String.class::cast).toList());
+        }
+        throw new IllegalArgumentException("failed to obtain external claims from jwt token");
     }
 
     private static JWSObject parse(String token) {

@@ -22,6 +22,16 @@ final class NoopTokenProvider implements TokenProvider {
     }
 
     @Override
+    public String issue(ExternalSession session, String prefix, Result.Authenticated result) {
+        return "";
+    }
+
+    @Override
+    public boolean hasOwnFormat(String token) {
+        return false;
+    }
+
+    @Override
     public OptionalLong requiredIndex(String token) {
         return OptionalLong.empty();
     }

@@ -3,6 +3,9 @@ package io.quorate.engine.auth;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 
+import org.jspecify.annotations.Nullable;
+
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,11 +16,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 
 /**
  * Tokens that consist of random letters and a log index, such as {@code abcdefghijklmnop.42}. Every
  * member learns of a token by applying its login entry. It forgets the token after an idle timeout
- * measured by its own clock, on restart, or when the tokens exceed their memory limit.
+ * measured by its own clock, on restart, or when the tokens exceed their memory limit. The token of
+ * an external user also expires at the end of its session, by the wall clock.
  *
  * <p>As in etcd, the index is that of the entry before the login. Each member derives the token
  * itself, so Quorate and etcd members of one cluster must agree on this.
@@ -25,6 +30,7 @@ import java.util.random.RandomGenerator;
 final class SimpleTokenProvider implements TokenProvider {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int PREFIX_LENGTH = 16;
+    private static final Pattern FORMAT = Pattern.compile("[a-zA-Z]{16}\\.[0-9]+");
 
     /**
      * On members other than the issuer, a new token loses at most {@code 1/SYNCS_PER_TTL} of its
@@ -42,6 +48,7 @@ final class SimpleTokenProvider implements TokenProvider {
     private final long ttlNanos;
     private final long maxBytes;
     private final LongSupplier nanoTime;
+    private final InstantSource wallClock;
     private final RandomGenerator random;
 
     /** An upper bound on the heap that the tokens retain. Confined to the apply thread. */
@@ -53,10 +60,15 @@ final class SimpleTokenProvider implements TokenProvider {
      * @param random must be cryptographically secure
      */
     SimpleTokenProvider(
-            long ttlNanos, long maxBytes, LongSupplier nanoTime, RandomGenerator random) {
+            long ttlNanos,
+            long maxBytes,
+            LongSupplier nanoTime,
+            InstantSource wallClock,
+            RandomGenerator random) {
         this.maxBytes = Math.min(maxBytes, MAX_BYTES);
         this.ttlNanos = ttlNanos;
         this.nanoTime = nanoTime;
+        this.wallClock = wallClock;
         this.random = random;
     }
 
@@ -71,9 +83,19 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public void register(String user, String prefix, Result.Authenticated result, long notBefore) {
+        add(formatToken(prefix, result), new Entry(user, null, notBefore + ttlNanos));
+    }
+
+    @Override
+    public void register(
+            ExternalSession session, String prefix, Result.Authenticated result, long notBefore) {
+        add(formatToken(prefix, result), new Entry(session.user(), session, notBefore + ttlNanos));
+    }
+
+    private void add(String token, Entry entry) {
         if (retainedBytes > maxBytes) evict();
-        tokens.put(formatToken(prefix, result), new Entry(user, notBefore + ttlNanos));
-        retainedBytes += tokenBytes(user);
+        tokens.put(token, entry);
+        retainedBytes += entry.memoryBytes();
     }
 
     /**
@@ -81,34 +103,30 @@ final class SimpleTokenProvider implements TokenProvider {
      * the users who have the most, so that one user's logins do not log out the others.
      */
     private void evict() {
-        record Candidate(String token, String user, long remainingNanos) {}
+        record Candidate(String token, Entry entry, long remainingNanos) {}
         record Ranked(Candidate candidate, long userBytes) {}
 
         long now = nanoTime.getAsLong();
         List<Candidate> candidates = new ArrayList<>();
         tokens.forEach((token, entry) ->
-                candidates.add(new Candidate(token, entry.user, entry.expiryNanos - now)));
+                candidates.add(new Candidate(token, entry, entry.expiryNanos - now)));
         candidates.sort(Comparator.comparingLong(Candidate::remainingNanos).reversed());
 
         Map<String, Long> bytesByUser = new HashMap<>();
         List<Ranked> ranking = new ArrayList<>();
         for (Candidate candidate : candidates) {
-            String user = candidate.user;
-            ranking.add(
-                    new Ranked(candidate, bytesByUser.merge(user, tokenBytes(user), Long::sum)));
+            Entry entry = candidate.entry;
+            long userBytes = bytesByUser.merge(entry.user, entry.memoryBytes(), Long::sum);
+            ranking.add(new Ranked(candidate, userBytes));
         }
         ranking.sort(Comparator.comparingLong(Ranked::userBytes));
 
         retainedBytes = 0;
         for (Ranked ranked : ranking) {
             if (retainedBytes < maxBytes / 4 * 3) {
-                retainedBytes += tokenBytes(ranked.candidate.user);
+                retainedBytes += ranked.candidate.entry.memoryBytes();
             } else tokens.remove(ranked.candidate.token);
         }
-    }
-
-    private static long tokenBytes(String user) {
-        return ENTRY_BYTES + 2L * user.length();
     }
 
     @Override
@@ -123,6 +141,16 @@ final class SimpleTokenProvider implements TokenProvider {
         Entry entry = tokens.get(token);
         if (entry != null) entry.expiryNanos = nanoTime.getAsLong() + ttlNanos;
         return token;
+    }
+
+    @Override
+    public String issue(ExternalSession session, String prefix, Result.Authenticated result) {
+        return issue(session.user(), prefix, result);
+    }
+
+    @Override
+    public boolean hasOwnFormat(String token) {
+        return FORMAT.matcher(token).matches();
     }
 
     private static String formatToken(String prefix, Result.Authenticated result) {
@@ -145,16 +173,24 @@ final class SimpleTokenProvider implements TokenProvider {
     public Optional<Caller> resolveCaller(String token, long authRevision) {
         Entry entry = tokens.get(token);
         long now = nanoTime.getAsLong();
-        if (entry == null || now - entry.expiryNanos > 0) {
+        if (entry == null || isExpired(entry, now)) {
             return Optional.empty();
         }
         entry.expiryNanos = now + ttlNanos;
-        return Optional.of(new Caller(entry.user, authRevision));
+        return Optional.of(
+                entry.session == null
+                        ? new Caller(entry.user, authRevision)
+                        : entry.session.toCaller(authRevision));
+    }
+
+    private boolean isExpired(Entry entry, long nowNanos) {
+        return nowNanos - entry.expiryNanos > 0
+                || (entry.session != null && entry.session.isExpired(wallClock));
     }
 
     @Override
     public void invalidate(String user) {
-        tokens.values().removeIf(entry -> entry.user.equals(user));
+        tokens.values().removeIf(entry -> entry.session == null && entry.user.equals(user));
     }
 
     @Override
@@ -165,16 +201,25 @@ final class SimpleTokenProvider implements TokenProvider {
     @Override
     public void purgeExpired() {
         long now = nanoTime.getAsLong();
-        tokens.values().removeIf(entry -> now - entry.expiryNanos > 0);
+        tokens.values().removeIf(entry -> isExpired(entry, now));
     }
 
     private static final class Entry {
         final String user;
+
+        /** Null for a local user. */
+        final @Nullable ExternalSession session;
+
         volatile long expiryNanos;
 
-        Entry(String user, long expiryNanos) {
+        Entry(String user, @Nullable ExternalSession session, long expiryNanos) {
             this.user = user;
+            this.session = session;
             this.expiryNanos = expiryNanos;
+        }
+
+        long memoryBytes() {
+            return ENTRY_BYTES + (session == null ? 2L * user.length() : session.memoryBytes());
         }
     }
 }

@@ -17,7 +17,8 @@ interface TokenProvider {
             TokenConfig config, long maxBytes, LongSupplier nanoTime, InstantSource wallClock) {
         return switch (config) {
             case TokenConfig.Simple(Duration ttl) ->
-                    new SimpleTokenProvider(ttl.toNanos(), maxBytes, nanoTime, new SecureRandom());
+                    new SimpleTokenProvider(
+                            ttl.toNanos(), maxBytes, nanoTime, wallClock, new SecureRandom());
             case TokenConfig.Jwt jwt ->
                     new JwtTokenProvider(jwt.parseKeys(), jwt.ttl(), maxBytes, wallClock);
             case TokenConfig.None none -> new NoopTokenProvider();
@@ -34,6 +35,10 @@ interface TokenProvider {
      */
     void register(String user, String prefix, Result.Authenticated result, long notBefore);
 
+    /** Like {@link #register(String, String, Result.Authenticated, long)}, for an external user. */
+    default void register(
+            ExternalSession session, String prefix, Result.Authenticated result, long notBefore) {}
+
     /**
      * Returns the maximum age, in nanoseconds, of the {@code notBefore} time that is passed to
      * {@link #register}; empty if this provider does not use that time.
@@ -48,6 +53,15 @@ interface TokenProvider {
      * @throws io.quorate.engine.state.model.EtcdException if this member cannot issue tokens
      */
     String issue(String user, String prefix, Result.Authenticated result);
+
+    /** Like {@link #issue(String, String, Result.Authenticated)}, for an external user. */
+    String issue(ExternalSession session, String prefix, Result.Authenticated result);
+
+    /**
+     * Returns whether a token has the format that this provider issues, whether or not it is valid.
+     * Such a token is never shown to a plugin.
+     */
+    boolean hasOwnFormat(String token);
 
     /**
      * Returns the log index that this member must apply before it can verify a token; empty if the

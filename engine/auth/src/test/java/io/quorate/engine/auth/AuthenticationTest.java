@@ -45,7 +45,11 @@ class AuthenticationTest {
     private Authentication authentication =
             newAuthentication(
                     new SimpleTokenProvider(
-                            TTL_NANOS, MAX_TOKEN_BYTES, () -> nowNanos, new Random(1)));
+                            TTL_NANOS,
+                            MAX_TOKEN_BYTES,
+                            () -> nowNanos,
+                            InstantSource.system(),
+                            new Random(1)));
 
     private Authentication newAuthentication(TokenProvider tokens) {
         return new Authentication(
@@ -217,7 +221,11 @@ class AuthenticationTest {
         authentication =
                 newAuthentication(
                         new SimpleTokenProvider(
-                                TTL_NANOS, MAX_TOKEN_BYTES, () -> nowNanos, new Random(2)));
+                                TTL_NANOS,
+                                MAX_TOKEN_BYTES,
+                                () -> nowNanos,
+                                InstantSource.system(),
+                                new Random(2)));
         String replayedToken = applyRemoteLogin("u");
         recordSyncPoint();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, authentication.resolveCaller(replayedToken));

@@ -24,13 +24,16 @@ class TokenProviderFuzzTest {
     private final TokenProvider jwtProvider =
             new JwtTokenProvider(keys, TTL, 1 << 20, InstantSource.fixed(Instant.EPOCH));
     private final TokenProvider simpleProvider =
-            new SimpleTokenProvider(TTL.toNanos(), 1 << 20, () -> 0, new Random(0));
+            new SimpleTokenProvider(
+                    TTL.toNanos(), 1 << 20, () -> 0, InstantSource.system(), new Random(0));
 
     /** Presents the input as a token, and then signs its first two lines as a header and claims. */
     @FuzzTarget
     void token(byte[] input) {
         String text = new String(input, UTF_8);
         simpleProvider.requiredIndex(text);
+        simpleProvider.hasOwnFormat(text);
+        jwtProvider.hasOwnFormat(text);
         assertEquals(Optional.empty(), simpleProvider.resolveCaller(text, 1));
         assertEquals(Optional.empty(), jwtProvider.resolveCaller(text, 1));
         String[] lines = text.split("\n", 2);

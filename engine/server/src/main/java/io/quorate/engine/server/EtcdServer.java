@@ -6,6 +6,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.HttpListener;
+import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.inject.ServerComponent;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -55,11 +57,13 @@ public final class EtcdServer implements AutoCloseable {
     private final ClientSockets clientSockets;
     private final Node node;
     private final ClientListeners clientListeners;
+    private final Optional<AuthenticationPlugins> authenticationPlugins;
 
     /** Opens storage and starts the node. The order of the calls is the start-up order. */
     private EtcdServer(ServerConfig config, ServerComponent component) {
         this.config = config;
         this.lifecycle = component.lifecycle();
+        this.authenticationPlugins = component.authenticationPlugins();
         this.peerHttp = component.peerHttp();
         this.peerNetwork = component.peerNetwork();
         this.stores = StartException.wrapConfigErrors(component::stores);
@@ -152,10 +156,13 @@ public final class EtcdServer implements AutoCloseable {
         ConfigLogFields.logMemoryBudget(config, component.memory());
         component.clusterToJoin();
         RequestPolicies policies = component.policies();
+        Optional<AuthenticationPlugins> authenticationPlugins = Optional.empty();
         EtcdServer server;
         try {
+            authenticationPlugins = component.authenticationPlugins();
             server = new EtcdServer(config, component);
         } catch (RuntimeException | Error e) {
+            authenticationPlugins.ifPresent(AuthenticationPlugins::close);
             policies.audit().ifPresent(AuditTrail::close);
             throw e;
         }
@@ -240,6 +247,7 @@ public final class EtcdServer implements AutoCloseable {
             } finally {
                 stores.close();
                 peerHttp.close();
+                authenticationPlugins.ifPresent(AuthenticationPlugins::close);
                 for (String address : peerNetwork.addresses()) {
                     LOG.log(INFO, "stopped serving peer traffic", LogFields.of("address", address));
                 }

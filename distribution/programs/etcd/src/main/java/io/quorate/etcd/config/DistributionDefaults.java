@@ -99,6 +99,7 @@ public final class DistributionDefaults {
             case "storage-setting" ->
                     plugin.equals(values.string("storage-log"))
                             || plugin.equals(values.string("storage-state"));
+            case "authentication-setting" -> values.list("authentication-plugin").contains(plugin);
             case "transport-setting" -> plugin.equals(values.string("transport"));
             case "audit-setting" -> plugin.equals(values.string("audit-plugin"));
             case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values, "").plugin());

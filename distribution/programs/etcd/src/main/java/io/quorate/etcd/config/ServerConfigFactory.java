@@ -541,7 +541,8 @@ public final class ServerConfigFactory {
                             values.string("auth-token"),
                             Duration.ofSeconds(values.integer("auth-token-ttl")),
                             ServerConfigFactory::parseTokenTtl),
-                    intValue("bcrypt-cost"));
+                    intValue("bcrypt-cost"),
+                    ExternalAuthFactory.create(values));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()));
         }

@@ -141,6 +141,7 @@ public record ServerFlag(
         UNSAFE("Unsafe feature"),
         LEGACY("Legacy (etcd 3.6 and earlier)"),
         STORAGE("Storage and plugins (Quorate)"),
+        EXTERNAL_AUTH("Authentication plugins (Quorate)"),
         MEMORY("Memory (Quorate)"),
         POLICY("Audit logging and rate limits (Quorate)"),
         CONSOLE("Console (Quorate)");

@@ -33,6 +33,7 @@ public final class ServerFlags {
                             ExperimentalFlags.define(STABLE),
                             PluginFlags.ALL,
                             MemoryFlags.ALL,
+                            ExternalAuthFlags.ALL,
                             PolicyFlags.ALL,
                             List.of(ExtensionFlags.ENABLE_CONSOLE))
                     .flatMap(List::stream)

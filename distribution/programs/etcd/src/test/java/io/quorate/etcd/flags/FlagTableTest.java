@@ -162,6 +162,7 @@ class FlagTableTest {
         for (ServerFlag flag : ServerFlags.ALL) {
             boolean quorateOnly =
                     flag.section() == Section.STORAGE
+                            || flag.section() == Section.EXTERNAL_AUTH
                             || flag.section() == Section.MEMORY
                             || flag.section() == Section.POLICY
                             || flag.section() == Section.CONSOLE

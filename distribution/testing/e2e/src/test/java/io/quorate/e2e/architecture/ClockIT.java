@@ -38,6 +38,8 @@ final class ClockIT {
                     "io/quorate/gateway/GatewayLog",
                     // File names of rotated audit logs.
                     "io/quorate/engine/server/network/RequestPoliciesFactory",
+                    // Credentials of external users expire at an absolute time.
+                    "io/quorate/engine/server/plugin/AuthenticationPluginsFactory",
                     // Timestamps reported by /raft/probing.
                     "io/quorate/engine/service/http/HttpRoutes",
                     "io/quorate/engine/service/http/PeerStatusEndpoints",

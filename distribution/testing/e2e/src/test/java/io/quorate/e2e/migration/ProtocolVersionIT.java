@@ -66,7 +66,7 @@ final class ProtocolVersionIT {
                 load.awaitProgress(50);
                 assertHashesMatch(load.watchedRevision());
             }
-            for (Member member : cluster.members()) awaitVersion(member, 2);
+            for (Member member : cluster.members()) awaitVersion(member, 3);
             load.awaitProgress(50);
             load.stopAndVerify();
             assertHashesMatch(load.watchedRevision());
@@ -78,7 +78,7 @@ final class ProtocolVersionIT {
     void etcdReceivesNoEntriesUntilTheClusterReturnsToVersion0() throws IOException {
         cluster.bootstrap(launcher(Binaries.quorate()));
         Member quorate = cluster.members().getFirst();
-        assertEquals(2, version(quorate));
+        assertEquals(3, version(quorate));
         long revision = cluster.client(quorate).kv().put("k", "v").getHeader().getRevision();
         Member etcd = memberFactory.create("etcd", Binaries.etcd37()).asClusterMember();
         cluster.client(quorate).cluster().add(List.of(etcd.peerUrl()), true);

@@ -43,6 +43,7 @@ final class AuthChangeLogger {
                             "range-end",
                             utf8String(rangeEnd));
             case AuthCommand.Authenticate authenticate -> {}
+            case AuthCommand.ExternalLogin login -> {}
             case AuthCommand.Status status -> {}
             case AuthCommand.UserGet get -> {}
             case AuthCommand.UserList list -> {}
@@ -87,7 +88,7 @@ final class AuthChangeLogger {
             case AuthCommand.Enable enable -> "AuthEnable";
             case AuthCommand.Disable disable -> "AuthDisable";
             case AuthCommand.Status status -> "AuthStatus";
-            case AuthCommand.Authenticate authenticate -> "Authenticate";
+            case AuthCommand.Authenticate _, AuthCommand.ExternalLogin _ -> "Authenticate";
             case AuthCommand.UserAdd add -> "AuthUserAdd";
             case AuthCommand.UserDelete delete -> "AuthUserDelete";
             case AuthCommand.UserChangePassword change -> "AuthUserChangePassword";

@@ -44,6 +44,11 @@ final class AuthCommandCodec {
                             InternalAuthenticateRequest.newBuilder()
                                     .setName(user)
                                     .setSimpleToken(prefix));
+            // ExternalUserCodec encodes the other components.
+            case AuthCommand.ExternalLogin login ->
+                    encode(
+                            new AuthCommand.Authenticate(login.user(), login.tokenPrefix()),
+                            request);
             case AuthCommand.UserAdd(var name, var hashedPassword, boolean noPassword) ->
                     request.setAuthUserAdd(
                             AuthUserAddRequest.newBuilder()

@@ -170,11 +170,12 @@ public final class CommandCodec {
             return withRequiredProtocol(
                     data, Math.max(ClusterProtocol.NEGOTIATED, protocolVersion.getAsInt()));
         }
-        return data;
+        return ExternalUserCodec.addTo(data, command, caller);
     }
 
-    /** Returns a copy of entry data that requires a cluster protocol version, from 1 to 127. */
+    /** Returns entry data that requires at least a cluster protocol version, from 1 to 127. */
     public static byte[] withRequiredProtocol(byte[] data, int version) {
+        if (requiredProtocol(data) >= version) return data;
         return ByteBuffer.allocate(REQUIRED_PROTOCOL_TAG.length + 1 + data.length)
                 .put(REQUIRED_PROTOCOL_TAG)
                 .put((byte) version)
@@ -279,10 +280,11 @@ public final class CommandCodec {
             throw new UnsupportedEntryException(
                     ClusterProtocol.unsupportedMessage(requiredProtocol(data)));
         }
-        if (parsedOverhead(data) > MAX_EAGER_OVERHEAD_BYTES) {
-            return decodeLazily(data, mixedCluster);
-        }
-        return toRequest(parse(InternalRaftRequest.parser(), data), mixedCluster);
+        Request request =
+                parsedOverhead(data) > MAX_EAGER_OVERHEAD_BYTES
+                        ? decodeLazily(data, mixedCluster)
+                        : toRequest(parse(InternalRaftRequest.parser(), data), mixedCluster);
+        return ExternalUserCodec.complete(request, data);
     }
 
     /**
@@ -311,6 +313,7 @@ public final class CommandCodec {
         try {
             CodedInputStream in = CodedInputStream.newInstance(data);
             int tag = in.readTag();
+            for (; ExternalUserCodec.isCallerTag(tag); tag = in.readTag()) in.skipField(tag);
             for (; tag == HEADER_TAG || tag == TXN_TAG; tag = in.readTag()) in.skipField(tag);
             return tag == 0;
         } catch (IOException e) {

@@ -139,6 +139,7 @@ public final class ProposalValidator {
                     AuthCommand.Disable _,
                     AuthCommand.Status _,
                     AuthCommand.Authenticate _,
+                    AuthCommand.ExternalLogin _,
                     AuthCommand.UserDelete _,
                     AuthCommand.UserChangePassword _,
                     AuthCommand.UserGrantRole _,

@@ -18,6 +18,7 @@ import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -163,6 +164,10 @@ public final class Proposer {
             ProposalValidator.validate(command);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
+        }
+        if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
+                && !state.protocol().supportsExternalUsers()) {
+            return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }
         if (!diskMonitor.admits(command)
                 || (term == ANY_TERM && wouldWaitForDiskSpace(command))

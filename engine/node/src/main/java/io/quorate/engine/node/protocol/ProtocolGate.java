@@ -70,7 +70,7 @@ public final class ProtocolGate {
 
     private boolean isRestricted(Message message, int version) {
         int legacyVersion = legacyVersion(message.to());
-        // At version 2, the entries decide for etcd. A leader that has not applied a return to
+        // From version 2 on, the entries decide for etcd. A leader that has not applied a return to
         // version 0 yet may need the acknowledgments of etcd members to learn that it is committed.
         return (version == ClusterProtocol.LEGACY) != (legacyVersion == ClusterProtocol.LEGACY)
                 || requiredProtocol(message) > legacyVersion;

@@ -144,11 +144,17 @@ public record ServerConfig(
      *
      * @param tokens the type of token issued at login ({@code --auth-token})
      * @param bcryptCost the cost factor for password hashes ({@code --bcrypt-cost})
+     * @param external the authentication plugins; empty if there are none
      */
-    public record Auth(TokenConfig tokens, int bcryptCost) {
+    public record Auth(TokenConfig tokens, int bcryptCost, Optional<ExternalAuth> external) {
         /** etcd's defaults. */
         public static final Auth DEFAULT =
                 new Auth(TokenConfig.DEFAULT, ServiceSettings.DEFAULT_BCRYPT_COST);
+
+        /** Creates settings without authentication plugins. */
+        public Auth(TokenConfig tokens, int bcryptCost) {
+            this(tokens, bcryptCost, Optional.empty());
+        }
     }
 
     /**

@@ -6,6 +6,7 @@ import dagger.Provides;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterSettings;
@@ -19,6 +20,7 @@ import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.PeerNetwork;
 import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.offline.BackendChange;
+import io.quorate.engine.server.plugin.AuthenticationPluginsFactory;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
@@ -144,14 +146,23 @@ final class NodeModule {
 
     @Provides
     @Singleton
+    static Optional<AuthenticationPlugins> authenticationPlugins(
+            ServerConfig config, PluginRegistry plugins, MemoryBudget memory) {
+        return AuthenticationPluginsFactory.open(config, plugins, memory);
+    }
+
+    @Provides
+    @Singleton
     static Node node(
             NodeConfig config,
             ClusterSettings cluster,
             Stores stores,
             MetricRegistry metrics,
             PeerNetwork network,
+            Optional<AuthenticationPlugins> authenticationPlugins,
             ServerLifecycle lifecycle) {
         Node node = Node.start(config, cluster, stores.log(), stores.state(), metrics, lifecycle);
+        authenticationPlugins.ifPresent(node.authentication()::delegateTo);
         network.nodeStarted(node);
         lifecycle.nodeStarted(node);
         return node;

@@ -4,6 +4,7 @@ import dagger.BindsInstance;
 import dagger.Component;
 
 import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.server.bootstrap.InitialMembership;
@@ -52,6 +53,8 @@ public interface ServerComponent {
     Optional<ExistingCluster> clusterToJoin();
 
     RequestPolicies policies();
+
+    Optional<AuthenticationPlugins> authenticationPlugins();
 
     PeerNetwork peerNetwork();
 

@@ -3,6 +3,7 @@ package io.quorate.engine.server.plugin;
 import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.spi.audit.AuditProvider;
+import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.storage.RaftLog;
@@ -52,6 +53,13 @@ public final class PluginRegistry {
                     DiscoveryProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(DiscoveryProvider.SPI_MAJOR, DiscoveryProvider.SPI_MINOR));
+    private final PluginCatalog<AuthenticationProvider> authenticationCatalog =
+            new PluginCatalog<>(
+                    "authentication",
+                    AuthenticationProvider.class,
+                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                    new SpiVersion(
+                            AuthenticationProvider.SPI_MAJOR, AuthenticationProvider.SPI_MINOR));
     private final PluginCatalog<AuditProvider> auditCatalog =
             new PluginCatalog<>(
                     "audit",
@@ -59,7 +67,12 @@ public final class PluginRegistry {
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(AuditProvider.SPI_MAJOR, AuditProvider.SPI_MINOR));
     private final List<PluginCatalog<?>> catalogs =
-            List.of(storageCatalog, transportCatalog, discoveryCatalog, auditCatalog);
+            List.of(
+                    storageCatalog,
+                    transportCatalog,
+                    discoveryCatalog,
+                    auditCatalog,
+                    authenticationCatalog);
 
     private PluginRegistry() {}
 
@@ -133,7 +146,7 @@ public final class PluginRegistry {
                                         storageCatalog.kindName() + " (" + plugin.partNames() + ")",
                                         plugin.provider()));
         Stream<PluginInfo> others =
-                Stream.of(transportCatalog, discoveryCatalog, auditCatalog)
+                Stream.of(transportCatalog, discoveryCatalog, auditCatalog, authenticationCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
                                         .map(plugin -> PluginInfo.of(kind.kindName(), plugin)));
@@ -222,6 +235,15 @@ public final class PluginRegistry {
      */
     public DiscoveryProvider discovery(String name) {
         return discoveryCatalog.find(name);
+    }
+
+    /**
+     * Returns an authentication plugin by name.
+     *
+     * @throws ConfigException if it is not installed; the message lists the installed ones
+     */
+    public AuthenticationProvider authentication(String name) {
+        return authenticationCatalog.find(name);
     }
 
     /**

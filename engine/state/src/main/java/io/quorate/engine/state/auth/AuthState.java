@@ -47,6 +47,10 @@ public final class AuthState {
     /** Merged permissions by user name, computed on demand. */
     private final Map<String, RangePermissions> permissionCache = new ConcurrentHashMap<>();
 
+    /** The same for external users, by their role names. */
+    private final Map<List<String>, RangePermissions> externalPermissionCache =
+            new ConcurrentHashMap<>();
+
     private final AtomicLong cachedRanges = new AtomicLong();
 
     AuthState(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
@@ -133,10 +137,13 @@ public final class AuthState {
         if (!enabled) return;
         if (caller.authRevision() == 0) throw EtcdError.USER_EMPTY.exception();
         if (caller.authRevision() < revision) throw EtcdError.AUTH_OLD_REVISION.exception();
-        User user = users.get(caller.user());
-        if (user == null) throw EtcdError.PERMISSION_DENIED.exception();
-        if (user.isRoot()) return;
-        RangePermissions permissions = cachedPermissions(user);
+        List<String> roleNames = rolesOf(caller);
+        if (roleNames.isEmpty()) throw EtcdError.PERMISSION_DENIED.exception();
+        if (roleNames.contains(User.ROOT)) return;
+        RangePermissions permissions =
+                caller.isExternal()
+                        ? cachedPermissions(externalPermissionCache, roleNames, roleNames)
+                        : cachedPermissions(permissionCache, caller.user(), roleNames);
         KeyRangeSet allowedKeys = write ? permissions.writable : permissions.readable;
         if (!allowedKeys.contains(key, rangeEnd)) throw EtcdError.PERMISSION_DENIED.exception();
     }
@@ -145,9 +152,10 @@ public final class AuthState {
     public void requireRoot(Caller caller) {
         if (!enabled) return;
         if (caller.user().isEmpty()) throw EtcdError.USER_EMPTY.exception();
-        User user = users.get(caller.user());
-        if (user == null) throw EtcdError.USER_NOT_FOUND.exception();
-        if (!user.isRoot()) throw EtcdError.PERMISSION_DENIED.exception();
+        if (!caller.isExternal() && !hasUser(caller.user())) {
+            throw EtcdError.USER_NOT_FOUND.exception();
+        }
+        if (!isUnrestricted(caller)) throw EtcdError.PERMISSION_DENIED.exception();
     }
 
     /** Requires any authenticated user. */
@@ -167,9 +175,7 @@ public final class AuthState {
 
     /** Returns whether auth is disabled or the caller has the role root. */
     public boolean isUnrestricted(Caller caller) {
-        if (!enabled) return true;
-        User user = users.get(caller.user());
-        return user != null && user.isRoot();
+        return !enabled || rolesOf(caller).contains(User.ROOT);
     }
 
     void requireRootUnless(boolean allowed, Caller caller) {
@@ -181,7 +187,7 @@ public final class AuthState {
         return users.containsKey(user);
     }
 
-    /** Returns whether the user exists and has the role. */
+    /** Returns whether the local user exists and has the role. */
     public boolean hasRole(String user, String role) {
         User existingUser = users.get(user);
         return existingUser != null && existingUser.roles().contains(role);
@@ -193,14 +199,18 @@ public final class AuthState {
      */
     public List<KeySpan> readableSpans(Caller caller) {
         if (isUnrestricted(caller)) return List.of(KeySpan.ALL);
-        return user(caller.user())
-                .map(user -> mergePermissions(user).readable.spans())
-                .orElse(List.of());
+        return mergePermissions(rolesOf(caller)).readable.spans();
     }
 
-    /** Returns the roles of a user, or an empty list if the user does not exist. */
+    /** Returns the roles of a local or external caller, or an empty list if it has none. */
+    public List<String> rolesOf(Caller caller) {
+        return caller.isExternal() ? caller.externalRoles() : rolesOf(caller.user());
+    }
+
+    /** Returns the roles of a local user, or an empty list if the user does not exist. */
     public List<String> rolesOf(String user) {
-        return user(user).map(User::roles).orElse(List.of());
+        User existingUser = users.get(user);
+        return existingUser == null ? List.of() : existingUser.roles();
     }
 
     /**
@@ -212,11 +222,11 @@ public final class AuthState {
     }
 
     /**
-     * Returns those roles of a user that grant write access to a key, or read access if {@code
+     * Returns those roles of a caller that grant write access to a key, or read access if {@code
      * write} is false.
      */
-    public List<String> rolesAllowing(String user, byte[] key, boolean write) {
-        return rolesOf(user).stream().filter(role -> roleAllows(role, key, write)).toList();
+    public List<String> rolesAllowing(Caller caller, byte[] key, boolean write) {
+        return rolesOf(caller).stream().filter(role -> roleAllows(role, key, write)).toList();
     }
 
     private boolean roleAllows(String role, byte[] key, boolean write) {
@@ -227,23 +237,26 @@ public final class AuthState {
         return new KeyRangeSet(matchingPermissions).contains(key, NO_RANGE_END);
     }
 
-    private RangePermissions cachedPermissions(User user) {
-        RangePermissions permissions = permissionCache.get(user.name());
+    private <K> RangePermissions cachedPermissions(
+            Map<K, RangePermissions> cache, K key, List<String> roleNames) {
+        RangePermissions permissions = cache.get(key);
         if (permissions != null) return permissions;
-        permissions = mergePermissions(user);
+        permissions = mergePermissions(roleNames);
         long ranges = 1;
-        for (String role : user.roles()) ranges += permissionsOf(role).size();
+        // A role name in the cache key takes about as much memory as a range.
+        for (String role : roleNames) ranges += 1 + permissionsOf(role).size();
         if (cachedRanges.addAndGet(ranges) > MAX_CACHED_RANGES) {
             permissionCache.clear();
+            externalPermissionCache.clear();
             cachedRanges.set(ranges);
         }
-        permissionCache.put(user.name(), permissions);
+        cache.put(key, permissions);
         return permissions;
     }
 
-    private RangePermissions mergePermissions(User user) {
+    private RangePermissions mergePermissions(List<String> roleNames) {
         List<Permission> grantedPermissions =
-                user.roles().stream()
+                roleNames.stream()
                         .map(roles::get)
                         .filter(role -> role != null)
                         .flatMap(role -> role.permissions().stream())

@@ -126,6 +126,10 @@ public final class AuthStore {
                 if (!hasPassword) throw EtcdError.AUTH_FAILED.exception();
                 return new Result.Authenticated(revision, current.revision(), index);
             }
+            case AuthCommand.ExternalLogin login -> {
+                if (!current.enabled()) throw EtcdError.AUTH_NOT_ENABLED.exception();
+                return new Result.Authenticated(revision, current.revision(), index);
+            }
             case AuthCommand.UserGet(String name) -> {
                 return new Result.Names(revision, requireExistingUser(name).roles());
             }

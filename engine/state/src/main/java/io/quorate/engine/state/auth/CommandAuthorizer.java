@@ -89,11 +89,13 @@ public record CommandAuthorizer(
         switch (command) {
             case AuthCommand.Status status -> {}
             case AuthCommand.Authenticate authenticate -> {}
+            case AuthCommand.ExternalLogin login -> {}
             // Users may read their own user and roles. Everything else requires root.
             case AuthCommand.UserGet(String name) ->
-                    auth.requireRootUnless(name.equals(caller.user()), caller);
+                    auth.requireRootUnless(
+                            !caller.isExternal() && name.equals(caller.user()), caller);
             case AuthCommand.RoleGet(String role) ->
-                    auth.requireRootUnless(auth.hasRole(caller.user(), role), caller);
+                    auth.requireRootUnless(auth.rolesOf(caller).contains(role), caller);
             case AuthCommand.Enable enable -> auth.requireRoot(caller);
             case AuthCommand.Disable disable -> auth.requireRoot(caller);
             case AuthCommand.UserAdd add -> auth.requireRoot(caller);

@@ -2,6 +2,7 @@ package io.quorate.engine.state.command;
 
 import io.quorate.engine.state.model.Permission;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -24,6 +25,23 @@ public sealed interface AuthCommand extends Command {
      * @param tokenPrefix the random prefix of a simple token, or empty for other token types
      */
     record Authenticate(String user, String tokenPrefix) implements AuthCommand {}
+
+    /**
+     * Authorizes issuing a token to a user whom an authentication plugin of the proposing member
+     * has accepted.
+     *
+     * @param roles not empty
+     * @param expiry the end of the session, in seconds since the epoch. It limits the token, and
+     *     does not affect the result of the command
+     * @param tokenPrefix as for {@link Authenticate}
+     */
+    record ExternalLogin(String user, List<String> roles, long expiry, String tokenPrefix)
+            implements AuthCommand {
+        public ExternalLogin {
+            if (roles.isEmpty()) throw new IllegalArgumentException("an external user needs roles");
+            roles = List.copyOf(roles);
+        }
+    }
 
     /**
      * Adds a user.

@@ -21,6 +21,7 @@ import java.util.Optional;
  * 0        those of the etcd release of the cluster        sinceIndex, settings
  * 1        those of builds without version negotiation     none, or only sinceIndex
  * 2        as 1, but a user or role is limited to 8 MiB    all components
+ * 3        as 2, and entries can have external users       all components
  * </pre>
  *
  * <p>The ninth byte of a record is the version. Builds without version negotiation cannot parse the
@@ -44,8 +45,11 @@ public record ClusterProtocol(
     /** The first version that is entered through a log entry. */
     public static final int NEGOTIATED = 2;
 
+    /** The first version whose entries can carry the roles of an external user (ADR 32). */
+    public static final int EXTERNAL_USERS = 3;
+
     /** The highest version that this build supports. */
-    public static final int LATEST = 2;
+    public static final int LATEST = 3;
 
     /** The key in the {@code meta} keyspace. The record is excluded from snapshot files. */
     public static final String META_KEY = "rules";
@@ -124,6 +128,11 @@ public record ClusterProtocol(
     /** Returns whether the log is applied as etcd applies it. */
     public boolean isEtcdCompatible() {
         return version == ETCD;
+    }
+
+    /** Returns whether entries can carry the roles of an external user. */
+    public boolean supportsExternalUsers() {
+        return version >= EXTERNAL_USERS;
     }
 
     /** Returns the cluster version to restore on a return to version 0, such as {@code 3.5.0}. */

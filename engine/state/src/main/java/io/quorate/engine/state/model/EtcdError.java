@@ -87,6 +87,12 @@ public enum EtcdError {
      * #NO_PASSWORD_USER}.
      */
     PASSWORD_TOO_LONG(2, "bcrypt: password length exceeds 72 bytes"),
+    /** Not an etcd error: an authentication plugin threw an exception or timed out. */
+    AUTH_PLUGIN_FAILED(14, "etcdserver: authentication plugin failed; see the log of the member"),
+    /** Not an etcd error: some member could not apply the entries of an external user. */
+    EXTERNAL_USERS_UNSUPPORTED(
+            9,
+            "etcdserver: external users need cluster protocol version 3; upgrade all members, and do not use --transport=rafthttp"),
     STREAM_SORT(12, "RangeStream does not support custom sort orders"),
     STREAM_FILTERS(12, "RangeStream does not support revision filters"),
     /** Not an etcd error: a user or role name that does not fit a bbolt key. */

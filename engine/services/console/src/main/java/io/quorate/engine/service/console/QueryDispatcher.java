@@ -162,7 +162,7 @@ final class QueryDispatcher {
 
         @Override
         public boolean hasRole(String role) {
-            return consoleUser.auth().hasRole(user(), role);
+            return consoleUser.auth().rolesOf(consoleUser.caller()).contains(role);
         }
 
         @Override

@@ -39,6 +39,6 @@ public record ConsoleUser(Caller caller, AuthState auth, List<KeySpan> readable)
     }
 
     public boolean canWrite(byte[] key) {
-        return isRoot() || !auth.rolesAllowing(caller.user(), key, true).isEmpty();
+        return isRoot() || !auth.rolesAllowing(caller, key, true).isEmpty();
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.engine.service.console.status;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;
 
 import java.util.List;
@@ -45,22 +46,31 @@ public final class AccountQueries {
 
     public static UsersAndRoles listUsersAndRoles(QueryContext context) {
         AuthState auth = context.user().auth();
-        String currentUser = context.user().caller().user();
+        Caller caller = context.user().caller();
         boolean isRoot = context.user().isRoot();
-        List<String> users = isRoot ? auth.userNames() : List.of(currentUser);
-        List<String> roles = isRoot ? auth.roleNames() : auth.rolesOf(currentUser);
+        List<User> users =
+                isRoot
+                        ? auth.userNames().stream()
+                                .map(name -> new User(name, auth.rolesOf(name)))
+                                .toList()
+                        : List.of(new User(caller.user(), auth.rolesOf(caller)));
+        List<String> roles = isRoot ? auth.roleNames() : auth.rolesOf(caller);
         return new UsersAndRoles(
-                users.stream().map(name -> new User(name, auth.rolesOf(name))).toList(),
+                users,
                 roles.stream().map(name -> new Role(name, auth.permissionsOf(name))).toList());
     }
 
     public static KeyAccess keyAccess(QueryContext context) {
         ConsoleUser consoleUser = context.user();
         String user = context.arguments().text("user");
-        if (!user.equals(consoleUser.caller().user())) consoleUser.requireRoot();
+        Caller subject = consoleUser.caller();
+        if (!user.equals(subject.user())) {
+            consoleUser.requireRoot();
+            subject = new Caller(user, consoleUser.auth().revision());
+        }
         byte[] key = context.arguments().key();
         return new KeyAccess(
-                consoleUser.auth().rolesAllowing(user, key, false),
-                consoleUser.auth().rolesAllowing(user, key, true));
+                consoleUser.auth().rolesAllowing(subject, key, false),
+                consoleUser.auth().rolesAllowing(subject, key, true));
     }
 }

@@ -27,7 +27,7 @@ public final class AuditContext {
     }
 
     /** Records the authenticated user. The last value wins. */
-    static void recordUser(String name) {
+    public static void recordUser(String name) {
         AuditContext context = KEY.get();
         if (context != null) context.user = name;
     }

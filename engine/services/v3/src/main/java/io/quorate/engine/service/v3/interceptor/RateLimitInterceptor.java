@@ -17,6 +17,7 @@ import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestLimiter.Permit;
 import io.quorate.engine.service.policy.RequestLimiter.RequestInfo;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.jspecify.annotations.Nullable;
@@ -101,31 +102,35 @@ public final class RateLimitInterceptor implements ServerInterceptor {
     /** Describes a request to the limiter. The user is resolved lazily. */
     private final class GrpcRequestInfo implements RequestInfo {
         private final MessageLite request;
-        private @Nullable String user;
+        private @Nullable Caller caller;
 
         GrpcRequestInfo(Object request) {
             this.request = (MessageLite) request;
         }
 
         /**
-         * Returns the user name, or an empty string if the client is anonymous or its credentials
-         * are invalid. The service rejects invalid credentials later.
+         * Returns the caller, which is anonymous if its credentials are invalid. The service
+         * rejects them later.
          */
-        @Override
-        public String user() {
-            if (user == null) {
+        private Caller caller() {
+            if (caller == null) {
                 try {
-                    user = authenticator.currentCaller().user();
+                    caller = authenticator.currentCaller();
                 } catch (RuntimeException e) {
-                    user = "";
+                    caller = Caller.ANONYMOUS;
                 }
             }
-            return user;
+            return caller;
+        }
+
+        @Override
+        public String user() {
+            return caller().user();
         }
 
         @Override
         public boolean hasRole(String role) {
-            return authenticator.authState().hasRole(user(), role);
+            return authenticator.authState().rolesOf(caller()).contains(role);
         }
 
         @Override

@@ -44,6 +44,7 @@ import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.service.v3.interceptor.AuditContext;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
@@ -128,6 +129,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     private AuthenticateResponse authenticate(String user, String password) {
         node.authentication().runAndRecordSyncPoint(node::readBarrier).join();
+        if (node.authentication().isDelegated(user)) return authenticateExternal(user, password);
         while (true) {
             AuthState verifiedAuthState = authenticator.authState();
             verifyPassword(verifiedAuthState, user, password);
@@ -143,6 +145,17 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             }
             LOG.log(Level.INFO, "revision when password checked became stale; retrying");
         }
+    }
+
+    private AuthenticateResponse authenticateExternal(String user, String password) {
+        AuthCommand.ExternalLogin login =
+                node.authentication().newExternalLoginCommand(user, password).join();
+        AuditContext.recordUser(login.user());
+        var result = (Result.Authenticated) node.propose(login).join();
+        return AuthenticateResponse.newBuilder()
+                .setHeader(responses.header(result.revision()))
+                .setToken(node.authentication().issueExternalToken(login, result))
+                .build();
     }
 
     private void verifyPassword(AuthState auth, String user, String password) {

@@ -1,0 +1,85 @@
+package io.quorate.engine.server.plugin;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.auth.AuthenticationPlugins;
+import io.quorate.engine.server.config.ExternalAuth;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.spi.authentication.AuthenticationProvider;
+import io.quorate.spi.authentication.Authenticator;
+import io.quorate.spi.plugin.Settings;
+
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+
+/** Opens the authentication plugins that a configuration selects. */
+public final class AuthenticationPluginsFactory {
+    private AuthenticationPluginsFactory() {}
+
+    /**
+     * Opens the plugins.
+     *
+     * @return empty if none is selected
+     * @throws ConfigException if a plugin is missing or fails to open, or if the transport admits
+     *     etcd members
+     */
+    public static Optional<AuthenticationPlugins> open(
+            ServerConfig config, PluginRegistry registry, MemoryBudget memory) {
+        if (config.auth().external().isEmpty()) return Optional.empty();
+        ExternalAuth external = config.auth().external().get();
+        String transport = config.cluster().transport();
+        if (registry.transport(transport).supportsEtcdPeers()) {
+            throw new ConfigException(
+                    "--authentication-plugin cannot be used with --transport=%s, because etcd members cannot authorize external users; replace all etcd members and change the transport first"
+                            .formatted(transport));
+        }
+        SequencedMap<String, Authenticator> authenticators = new LinkedHashMap<>();
+        try {
+            for (String name : external.plugins()) {
+                Map<String, String> values = external.settings().getOrDefault(name, Map.of());
+                open(registry.authentication(name), values, authenticators);
+            }
+        } catch (RuntimeException e) {
+            newChain(authenticators, external, memory).close();
+            throw e;
+        }
+        return Optional.of(newChain(authenticators, external, memory));
+    }
+
+    /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
+    private static void open(
+            AuthenticationProvider provider,
+            Map<String, String> values,
+            Map<String, Authenticator> opened) {
+        var settings = new Settings("authentication " + provider.name(), values);
+        PluginCalls.run(
+                "authentication",
+                provider,
+                "open its authenticator",
+                () -> {
+                    Authenticator authenticator =
+                            requireNonNull(provider.open(settings), "it returned null");
+                    opened.put(provider.name(), authenticator);
+                    settings.rejectUnknown();
+                    return authenticator;
+                });
+    }
+
+    private static AuthenticationPlugins newChain(
+            SequencedMap<String, Authenticator> authenticators,
+            ExternalAuth external,
+            MemoryBudget memory) {
+        return new AuthenticationPlugins(
+                authenticators,
+                external.timeout(),
+                external.sessionTtl(),
+                memory.auxiliaryBytes() / 2,
+                InstantSource.system(),
+                System::nanoTime);
+    }
+}
