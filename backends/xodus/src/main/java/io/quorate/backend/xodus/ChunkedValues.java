@@ -93,6 +93,58 @@ final class ChunkedValues {
         return prefix;
     }
 
+    /**
+     * Implements {@link io.quorate.spi.storage.Cursor#readValuePrefixAndSuffix} without copying the
+     * bytes in between.
+     */
+    int readPrefixAndSuffix(
+            Transaction transaction, ByteIterable storedValue, byte[] prefix, byte[] suffix) {
+        int length = length(storedValue);
+        int suffixBytes = Math.min(suffix.length, length);
+        read(transaction, storedValue, 0, prefix, 0, Math.min(prefix.length, length));
+        read(
+                transaction,
+                storedValue,
+                length - suffixBytes,
+                suffix,
+                suffix.length - suffixBytes,
+                suffixBytes);
+        return length;
+    }
+
+    /** Copies {@code count} bytes, starting at a position in a value. */
+    private void read(
+            Transaction transaction,
+            ByteIterable storedValue,
+            int position,
+            byte[] target,
+            int offset,
+            int count) {
+        if (isInline(storedValue)) {
+            copy(iteratorAt(storedValue, 1 + position), target, offset, count);
+            return;
+        }
+        long blobId = ByteBuffer.wrap(storedValue.getBytesUnsafe()).getLong(5);
+        for (int copied = 0; copied < count; ) {
+            int chunkIndex = (position + copied) / chunkBytes;
+            int start = (position + copied) % chunkBytes;
+            ByteIterable chunk = blobStore.get(transaction, chunkKey(blobId, chunkIndex));
+            if (chunk == null) {
+                throw new StorageException.CorruptionException(
+                        "a chunk of a large value is missing", null);
+            }
+            int bytes = Math.min(count - copied, chunkBytes - start);
+            copy(iteratorAt(chunk, start), target, offset + copied, bytes);
+            copied += bytes;
+        }
+    }
+
+    private static ByteIterator iteratorAt(ByteIterable bytes, int position) {
+        ByteIterator iterator = bytes.iterator();
+        if (position > 0) iterator.skip(position);
+        return iterator;
+    }
+
     private static byte[] readInline(ByteIterable storedValue, int count) {
         ByteIterator source = storedValue.iterator();
         source.next(); // the tag

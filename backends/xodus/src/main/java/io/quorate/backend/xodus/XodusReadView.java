@@ -170,6 +170,13 @@ final class XodusReadView implements ReadView {
         }
 
         @Override
+        public int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
+            ChunkedValues values = database().chunkedValues();
+            return read(() ->
+                    values.readPrefixAndSuffix(transaction(), cursor.getValue(), prefix, suffix));
+        }
+
+        @Override
         public void close() {
             synchronized (XodusReadView.this) {
                 // Once the view is closed, another view may be using its transaction.

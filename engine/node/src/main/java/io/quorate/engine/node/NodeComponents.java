@@ -6,6 +6,7 @@ import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.apply.Checkpointer;
+import io.quorate.engine.node.apply.CompactionScheduler;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaseForwarder;
@@ -218,7 +219,9 @@ final class NodeComponents {
                         timeout.toNanos(),
                         shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
-        this.quota = new BackendQuota(config.maintenance(), state::quotaBytes);
+        this.quota =
+                new BackendQuota(
+                        config.maintenance(), state::quotaBytes, state::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
@@ -234,6 +237,7 @@ final class NodeComponents {
                         diskMonitor,
                         requestIds,
                         this::applyBacklog,
+                        inbox::readBarrier,
                         pendingProposals,
                         raftMailbox::post,
                         metrics,
@@ -260,6 +264,9 @@ final class NodeComponents {
                 createCorruptionChecker(
                         standalone ? PeerHashes.NONE : hashClient,
                         standalone ? V2StoreChecker.PeerV2Hashes.NONE : hashClient::fetchV2Hashes);
+        if (config.maintenance().corruptCheck().compactionPeriod().isPositive()) {
+            state.requireCompactionHashes();
+        }
         if (config.maintenance().corruptCheck().initial()) {
             corruptionChecker.initialCheck();
         }
@@ -399,7 +406,7 @@ final class NodeComponents {
     }
 
     private void checkStateMemory() {
-        if (stateMemory.update(applyBacklog() <= 0, state.isCompactionPending())) {
+        if (stateMemory.update(applyBacklog() <= 0, state.hasCompactedHistory())) {
             var _ = proposer.raiseMemoryAlarm();
         }
         // The alarm cannot stop entries that members with more memory have already committed.
@@ -553,7 +560,14 @@ final class NodeComponents {
                 quota,
                 proposer::raiseQuotaAlarm,
                 this::checkStateMemory,
-                config.maintenance().compactionThrottle(),
+                new CompactionScheduler(
+                        state,
+                        config.maintenance().compactionThrottle(),
+                        quota,
+                        stateMemory,
+                        observer,
+                        metrics.ranges::value,
+                        nanoTime),
                 memory.applyBytes(),
                 lessor,
                 authentication,

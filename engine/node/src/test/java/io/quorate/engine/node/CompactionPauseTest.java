@@ -16,6 +16,7 @@ import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.mvcc.RevisionPins.Pin;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -46,7 +47,7 @@ class CompactionPauseTest {
     @Tag("FL-94")
     void commandsAreAppliedWhileACompactionPauses() throws InterruptedException {
         start(PAUSE);
-        CompletableFuture<Result> compaction = writeVersionsAndCompact();
+        CompletableFuture<Result> compaction = compactWhileWriting();
         int pauseCount = 0;
         while (!compaction.isDone()) {
             Pause pause = pauses.poll(10, TimeUnit.MILLISECONDS);
@@ -66,8 +67,15 @@ class CompactionPauseTest {
 
     @Test
     @Tag("FL-94")
-    void zeroPauseRunsCompactionWithoutDelay() {
+    void zeroPauseRunsCompactionWithoutDelay() throws InterruptedException {
         start(Duration.ZERO);
+        await(compactWhileWriting());
+        assertEquals(0, pauses.size());
+    }
+
+    @Test
+    void idleMemberCompactsWithoutPauses() {
+        start(PAUSE);
         await(writeVersionsAndCompact());
         assertEquals(0, pauses.size());
     }
@@ -77,7 +85,7 @@ class CompactionPauseTest {
     void backloggedCompactionUsesMinimumPause() throws InterruptedException {
         start(PAUSE);
         member.advanceClockOnEachRead(PAUSE);
-        writeVersionsAndCompact();
+        compactWhileWriting();
         Pause normalPause = pauses.take();
         assertTrue(normalPause.nanos > PAUSE.toNanos(), normalPause.toString());
         long revision = await(member.put("k", "later")).revision();
@@ -101,6 +109,19 @@ class CompactionPauseTest {
                                 new SimulatedStore(),
                                 new PauseCapturingWorkers(Workers.threads()))
                         .awaitReady();
+    }
+
+    /** Holds a compaction back with a pin until a write has made the member busy. */
+    private CompletableFuture<Result> compactWhileWriting() throws InterruptedException {
+        CompletableFuture<Result> compaction;
+        Pause blocked;
+        try (Pin _ = member.node.state().pins().pin(1)) {
+            compaction = writeVersionsAndCompact();
+            blocked = pauses.take();
+            await(member.put("other", "v"));
+        }
+        blocked.resume.run();
+        return compaction;
     }
 
     private CompletableFuture<Result> writeVersionsAndCompact() {

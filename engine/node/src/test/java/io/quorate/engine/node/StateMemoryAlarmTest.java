@@ -92,7 +92,9 @@ class StateMemoryAlarmTest {
         used.set(120);
         assertFalse(limit.update(true, true), "while compacting");
         used.set(126);
-        assertTrue(limit.update(false, true));
+        assertFalse(limit.update(true, true), "compacted history is deleted first");
+        used.set(127);
+        assertTrue(limit.update(false, false));
         used.set(101);
         assertFalse(limit.update(true, false), "after shrinking");
         used.set(102);

@@ -24,6 +24,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.mvcc.CompactionHashPolicy;
 import io.quorate.engine.state.mvcc.CompactionReport;
 import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
@@ -106,6 +107,7 @@ public final class StateMachine implements AutoCloseable {
     private final PersistentV2Store v2Store;
     private final StateSeqLock seqLock = new StateSeqLock();
     private final RevisionPins pins = new RevisionPins();
+    private final CompactionHashPolicy hashPolicy = new CompactionHashPolicy();
     private final WatchHub watches;
 
     private volatile IndexSnapshot snapshot;
@@ -392,11 +394,11 @@ public final class StateMachine implements AutoCloseable {
     }
 
     private Result compact(Command.Compact command) {
-        long previousCompactRevision = components.writer().compactRevision();
-        Result.Compact result = components.writer().apply(command);
-        components
-                .compactor()
-                .schedule(command.revision(), previousCompactRevision, components.writer().batch());
+        WriteTxn writer = components.writer();
+        long previousRevision = writer.compactRevision();
+        Result.Compact result = writer.apply(command);
+        boolean hash = hashPolicy.shouldHash(store.sizeInUse(), protocol.isEtcdCompatible());
+        components.compactor().schedule(command.revision(), previousRevision, hash, writer.batch());
         return result;
     }
 
@@ -646,13 +648,14 @@ public final class StateMachine implements AutoCloseable {
 
     /**
      * Hashes the key-value history up to a revision, or up to the current one if it is 0. This
-     * reads all records, unless the revision is that of a recent compaction: then the hash cached
+     * reads all records, unless the revision is that of a hashed compaction: then the hash cached
      * by that compaction is returned, with the previous compact revision. A negative revision gives
      * the hash of no records.
      *
      * @throws EtcdException if the revision is compacted or in the future
      */
     public KvHash hashKv(long revision) {
+        hashPolicy.onHashRequest(revision, compactRevision());
         Optional<KvHash> cachedHash = components.compactor().hashes().findByRevision(revision);
         if (cachedHash.isPresent()) return cachedHash.get().withRevision(revision());
         if (revision < 0) return KvHasher.emptyHash(revision, snapshot);
@@ -668,6 +671,11 @@ public final class StateMachine implements AutoCloseable {
                         return hasher.hash(store, reader);
                     }
                 });
+    }
+
+    /** Has all later compactions hashed; see {@link CompactionHashPolicy}. Thread-safe. */
+    public void requireCompactionHashes() {
+        hashPolicy.require();
     }
 
     /** Returns the cached hashes of the most recent compactions since startup, oldest first. */
@@ -748,6 +756,11 @@ public final class StateMachine implements AutoCloseable {
      */
     public boolean isCompactionBehind() {
         return components.compactor().isBehind();
+    }
+
+    /** Returns whether the state's size may still include compacted history. Thread-safe. */
+    public boolean hasCompactedHistory() {
+        return components.compactor().hasCompactedHistory();
     }
 
     /** Returns the revisions that unfinished responses have pinned. */

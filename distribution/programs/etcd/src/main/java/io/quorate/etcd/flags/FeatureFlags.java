@@ -48,7 +48,8 @@ final class FeatureFlags {
                             Support.SUPPORTED,
                             "Pause between compaction batches.",
                             "Unless another compaction is waiting, the pause is at least eight"
-                                    + " times the duration of the batch. A negative value disables"
+                                    + " times the duration of the batch. A member that is idle or"
+                                    + " short of space does not pause. A negative value disables"
                                     + " it."),
                     ServerFlag.of(
                             "peer-skip-client-san-verification",

@@ -40,6 +40,8 @@ public final class Report {
         EXITS("members exited", false),
         ELECTIONS("elections", false),
         LOST_LEASES("leases lost", false),
+        PEAK_IN_USE("peak in use MiB", false),
+        PEAK_ON_DISK("peak on disk MiB", false),
         LOG_SYNCS("log fsyncs/request", false),
         COMMITS("state commits/s", false),
         DISK_WRITES("MiB written", false),

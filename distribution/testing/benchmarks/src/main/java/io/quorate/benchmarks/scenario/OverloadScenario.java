@@ -11,6 +11,7 @@ import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.StatusResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.benchmarks.client.DiscardingCall;
 import io.quorate.benchmarks.client.GrpcConnections;
@@ -37,11 +38,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Runs many memory-intensive workloads at the same time, all against one follower, and then kills
  * and restarts the cluster. Requests may be delayed or rejected, but no member should exit, no
- * election should occur and no lease should expire.
+ * election should occur and no lease should expire. The history is compacted regularly, so the
+ * scenario fails if the cluster raises NOSPACE.
  */
 final class OverloadScenario {
 
@@ -75,6 +78,9 @@ final class OverloadScenario {
     /** The revision that the next compaction uses, and from which unsynced watchers start. */
     private volatile long oldRevision = 1;
 
+    private final AtomicLong peakBytesInUse = new AtomicLong();
+    private final AtomicLong peakBytesOnDisk = new AtomicLong();
+
     private OverloadScenario(int port, GrpcConnections connections, long endNanos) {
         this.port = port;
         this.connections = connections;
@@ -104,7 +110,20 @@ final class OverloadScenario {
                     report.add(name, workload, "", Report.Metric.FAILED, counts.failed.get());
                 });
                 memory.addTo(report, name, "overload", "");
+                report.add(
+                        name,
+                        "overload",
+                        "",
+                        Report.Metric.PEAK_IN_USE,
+                        scenario.peakBytesInUse.get() >> 20);
+                report.add(
+                        name,
+                        "overload",
+                        "",
+                        Report.Metric.PEAK_ON_DISK,
+                        scenario.peakBytesOnDisk.get() >> 20);
                 if (cluster.allAlive()) {
+                    requireNoSpaceAlarmAbsent(Rpcs.status(channel));
                     report.add(
                             name,
                             "overload",
@@ -120,6 +139,13 @@ final class OverloadScenario {
                 }
             }
             CapacityScenarios.measureRestart(cluster, memory, server, report, "");
+        }
+    }
+
+    /** Nothing disarms an alarm, so the final status shows any that was raised. */
+    private static void requireNoSpaceAlarmAbsent(StatusResponse status) throws IOException {
+        if (status.getErrorsList().stream().anyMatch(error -> error.contains("NOSPACE"))) {
+            throw new IOException("the cluster raised NOSPACE: " + status.getErrorsList());
         }
     }
 
@@ -152,6 +178,7 @@ final class OverloadScenario {
             start("v2 overwrite of 80 kB", 1, 20, _ -> putV2(V2_VALUE));
             start("oversized v2 body, always rejected", 32, 10_000, _ -> putV2(V2_LARGE_VALUE));
             start("compaction", 1, 10_000, _ -> compact());
+            start("status", 1, 1_000, _ -> sampleSize());
         } finally {
             for (DiscardingCall watch : idleWatches) watch.close();
         }
@@ -280,6 +307,12 @@ final class OverloadScenario {
                 channel,
                 Rpcs.COMPACT,
                 CompactionRequest.newBuilder().setRevision(compactRevision).build().toByteArray());
+    }
+
+    private void sampleSize() {
+        StatusResponse status = Rpcs.status(connections.channelFor(0));
+        peakBytesInUse.accumulateAndGet(status.getDbSizeInUse(), Math::max);
+        peakBytesOnDisk.accumulateAndGet(status.getDbSize(), Math::max);
     }
 
     /** Sends a request on a new connection, and returns the size of the response. */

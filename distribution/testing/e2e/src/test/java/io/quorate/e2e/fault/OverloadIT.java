@@ -20,8 +20,9 @@ import java.util.Map;
 
 /**
  * Runs a short form of the {@code overload} benchmark: three members must survive all of its
- * workloads at once, and a restart after SIGKILL, within their memory limit. Elections and lease
- * expiry depend on the machine's speed, so only the benchmark reports them.
+ * workloads at once, and a restart after SIGKILL, within their memory limit. The benchmark fails if
+ * they raise NOSPACE. Elections and lease expiry depend on the machine's speed, so only the
+ * benchmark reports them.
  */
 @Tag("slow")
 @Timeout(900)

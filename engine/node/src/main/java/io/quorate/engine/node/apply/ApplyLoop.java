@@ -7,7 +7,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.EntryDecoder;
-import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.node.lease.Lessor;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.raft.PendingProposal;
@@ -29,7 +28,6 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.mvcc.CompactionReport;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
@@ -41,7 +39,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -70,14 +67,13 @@ public final class ApplyLoop implements EventLoop {
     private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateMachine state;
     private final EtcdCompatibility compatibility;
-    private final PinTimeout pinTimeout;
     private final PendingProposals proposals;
     private final Checkpointer checkpointer;
     private final ApplyObserver observer;
     private final BackendQuota quota;
     private final Supplier<CompletableFuture<?>> raiseQuotaAlarm;
     private final Runnable checkMemory;
-    private final MaintenanceConfig.CompactionThrottle compactionThrottle;
+    private final CompactionScheduler compaction;
     private final long maxUncommittedBytes;
     private final Lessor lessor;
     private final Authentication authentication;
@@ -92,11 +88,12 @@ public final class ApplyLoop implements EventLoop {
     private boolean stopping;
     private volatile boolean stopRequested;
     private boolean commitDeferred;
-    private boolean compacting;
-    private long compactionStartNanos;
 
     /** Whether the running compaction is waiting for its pause to end. */
     private volatile boolean compactionPaused;
+
+    /** Whether the running compaction ignores its pause. */
+    private volatile boolean compactionUrgent;
 
     /**
      * Creates the loop.
@@ -104,7 +101,7 @@ public final class ApplyLoop implements EventLoop {
      * @param raiseQuotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
      *     succeeded or failed
      * @param checkMemory checks the memory usage of the state after each iteration
-     * @param compactionThrottle throttles the compaction steps that run between batches
+     * @param compaction runs the steps of physical compaction
      * @param maxUncommittedBytes the heap size of applied changes above which they are committed
      * @param lessor notified of granted and revoked leases before their proposals complete
      * @param authentication notified of token changes and of the applied index
@@ -123,7 +120,7 @@ public final class ApplyLoop implements EventLoop {
             BackendQuota quota,
             Supplier<CompletableFuture<?>> raiseQuotaAlarm,
             Runnable checkMemory,
-            MaintenanceConfig.CompactionThrottle compactionThrottle,
+            CompactionScheduler compaction,
             long maxUncommittedBytes,
             Lessor lessor,
             Authentication authentication,
@@ -135,14 +132,13 @@ public final class ApplyLoop implements EventLoop {
             DiskSpaceMonitor diskMonitor) {
         this.state = state;
         this.compatibility = new EtcdCompatibility(state);
-        this.pinTimeout = new PinTimeout(state);
         this.proposals = proposals;
         this.checkpointer = checkpointer;
         this.observer = observer;
         this.quota = quota;
         this.raiseQuotaAlarm = raiseQuotaAlarm;
         this.checkMemory = checkMemory;
-        this.compactionThrottle = compactionThrottle;
+        this.compaction = compaction;
         this.maxUncommittedBytes = maxUncommittedBytes;
         this.lessor = lessor;
         this.authentication = authentication;
@@ -190,7 +186,9 @@ public final class ApplyLoop implements EventLoop {
     }
 
     private boolean canCompact() {
-        return state.isCompactionPending() && !compactionPaused && !commitDeferred;
+        return state.isCompactionPending()
+                && (compactionUrgent || !compactionPaused)
+                && !commitDeferred;
     }
 
     @Override
@@ -202,12 +200,14 @@ public final class ApplyLoop implements EventLoop {
     public boolean runOnce() {
         try {
             if (!hasFailed.getAsBoolean()) {
+                long start = nanoTime.getAsLong();
                 mailbox.drainTo(pendingWork);
                 if (!isUncommittedLimitExceeded() || retryCommitIfRequested()) {
                     processPendingWork();
                 }
+                compactionUrgent = compaction.isUrgent();
                 if (canCompact()) {
-                    compactStep();
+                    compact(nanoTime.getAsLong() - start);
                 }
                 checkMemory.run();
                 diskMonitor.setStateBufferBytes(maxUncommittedBytes - state.uncommittedHeapBytes());
@@ -250,38 +250,21 @@ public final class ApplyLoop implements EventLoop {
         }
     }
 
-    private void compactStep() {
-        long start = nanoTime.getAsLong();
-        if (pinTimeout.isBlocked(start)) {
-            pauseCompaction(PinTimeout.POLL_NANOS);
-            return;
-        }
-        if (!compacting) {
-            compacting = true;
-            compactionStartNanos = start;
-        }
-        Optional<CompactionReport> report = state.compactStep(compactionThrottle.batchLimit());
-        commitDeferred = !checkpointer.commit(state, 0, 0);
-        long now = nanoTime.getAsLong();
-        observer.onCompactionStep(now - start);
-        if (report.isPresent()) {
-            compacting = false;
-            observer.onCompacted(
-                    report.get(),
-                    now - compactionStartNanos,
-                    state.sizeOnDisk(),
-                    state.sizeInUse());
-        } else if (state.alarms().isEmpty()) {
-            // Under an alarm there are no writes to protect, and recovery waits for the compaction.
-            pauseCompaction(compactionThrottle.pauseNanos(now - start, state.isCompactionBehind()));
+    private void compact(long applyNanos) {
+        long pauseNanos =
+                compaction.runSlice(
+                        applyNanos, () -> commitDeferred = !checkpointer.commit(state, 0, 0));
+        if (pauseNanos > 0 && !compactionPaused) {
+            compactionPaused = true;
+            workers.executeAfter(
+                    pauseNanos, "compaction-pause", () -> mailbox.post(Signal.RESUME_COMPACTION));
         }
     }
 
-    private void pauseCompaction(long nanos) {
-        if (nanos > 0) {
-            compactionPaused = true;
-            workers.executeAfter(
-                    nanos, "compaction-pause", () -> mailbox.post(Signal.RESUME_COMPACTION));
+    /** Deletes compacted history until there is room for a command. This delays all entries. */
+    private void reclaimSpaceFor(Command command) {
+        while (!commitDeferred && !stopRequested && compaction.mustReclaimBefore(command)) {
+            compaction.reclaim(() -> commitDeferred = !checkpointer.commitLazily(state));
         }
     }
 
@@ -419,6 +402,7 @@ public final class ApplyLoop implements EventLoop {
             completions.add(new Completion(proposal, null, EtcdError.TIMEOUT.exception()));
             proposal = null;
         }
+        reclaimSpaceFor(command);
         long start = nanoTime.getAsLong();
         boolean withinQuota = quota.admits(command, state.uncommittedBytes());
         try {

@@ -209,6 +209,14 @@ public final class ApplyObserver {
         metrics.compactionPause.observe(nanos / 1_000_000);
     }
 
+    /** Logs that responses lose their revisions so that compaction can free space. */
+    void onReadersAborted() {
+        LOG.log(
+                WARNING,
+                "aborting responses from compacted revisions, because the state exceeds the backend"
+                        + " quota or its memory share");
+    }
+
     /** Logs that a command was applied although the state store exceeds the quota. */
     void onQuotaExceeded(long quotaBytes) {
         LOG.log(
@@ -251,9 +259,7 @@ public final class ApplyObserver {
                         ByteSizes.format(dbSizeInUse)));
         LOG.log(INFO, "finished scheduled compaction", fields);
         if (report.hash().isEmpty()) {
-            LOG.log(
-                    INFO,
-                    "previous compaction was interrupted, skip storing compaction hash value");
+            LOG.log(INFO, "compaction was not hashed; skip storing compaction hash value");
             return;
         }
         KvHash hash = report.hash().get();

@@ -68,8 +68,8 @@ public record MaintenanceConfig(
     }
 
     /**
-     * Throttles compaction. It runs in steps with pauses between them, which leave CPU and disk to
-     * other commands.
+     * Throttles compaction. While the member serves requests, it runs in steps with pauses between
+     * them, which leave CPU and disk to those requests.
      *
      * @param batchLimit the maximum number of records that one step reads or deletes; at least 1
      * @param pause the minimum pause after a step, or zero for none. It is extended to {@link

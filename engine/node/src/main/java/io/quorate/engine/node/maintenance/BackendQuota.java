@@ -10,12 +10,16 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.QuotaCost;
 
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
  * Limits the live data in the state store. The quota is a local setting, so it never changes the
  * effect of a command. It only rejects proposals and triggers the NOSPACE alarm, which then applies
  * to all members. Thread-safe.
+ *
+ * <p>The size of compacted history is known only once it has been deleted. Until then the quota
+ * admits every command, and the apply loop bounds the size by its {@link #pressure}.
  */
 public final class BackendQuota {
     /** A larger quota is logged as a warning. */
@@ -25,13 +29,17 @@ public final class BackendQuota {
 
     private final long maxBytes;
     private final LongSupplier stateSize;
+    private final BooleanSupplier hasCompactedHistory;
 
     /**
      * Creates the quota and logs it.
      *
      * @param stateSize supplies the bytes that count against the quota
+     * @param hasCompactedHistory whether those bytes may include compacted history
      */
-    public BackendQuota(MaintenanceConfig config, LongSupplier stateSize) {
+    public BackendQuota(
+            MaintenanceConfig config, LongSupplier stateSize, BooleanSupplier hasCompactedHistory) {
+        this.hasCompactedHistory = hasCompactedHistory;
         this.maxBytes = config.effectiveQuotaBytes();
         this.stateSize = stateSize;
         logQuota(config.quotaBytes());
@@ -48,11 +56,22 @@ public final class BackendQuota {
      * @param pendingBytes bytes that are applied but not yet on disk
      */
     public boolean admits(Command command, long pendingBytes) {
-        if (maxBytes < 0) {
+        // Check for history first: a compaction that ends in between has then reduced the size.
+        if (maxBytes < 0 || hasCompactedHistory.getAsBoolean()) {
             return true;
         }
         long cost = QuotaCost.of(command);
         return cost == 0 || stateSize.getAsLong() + pendingBytes + cost < maxBytes;
+    }
+
+    /**
+     * Returns how far the state exceeds the quota.
+     *
+     * @param pendingBytes bytes that are applied but not yet on disk
+     */
+    public SpacePressure pressure(long pendingBytes) {
+        if (maxBytes < 0) return SpacePressure.NONE;
+        return SpacePressure.of(stateSize.getAsLong() + pendingBytes, maxBytes);
     }
 
     /** Returns the quota in bytes, or a negative number if there is none. */

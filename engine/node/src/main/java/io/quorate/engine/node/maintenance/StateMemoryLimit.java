@@ -25,8 +25,6 @@ public final class StateMemoryLimit {
     private final long shareBytes;
     private final LongSupplier usedBytes;
 
-    private volatile boolean compacting;
-
     /** Confined to the apply thread. */
     private long previousBytes;
 
@@ -61,7 +59,8 @@ public final class StateMemoryLimit {
                 || alarms.stream().noneMatch(alarm -> alarm.type() == Alarm.NOSPACE);
     }
 
-    private static boolean mayGrowState(Command command) {
+    /** Returns whether a command may increase the memory usage of the state. */
+    public static boolean mayGrowState(Command command) {
         return switch (command) {
             case AuthCommand.UserAdd _,
                     AuthCommand.UserChangePassword _,
@@ -73,17 +72,18 @@ public final class StateMemoryLimit {
         };
     }
 
-    /** Returns whether a running compaction may make room without the operator's help. */
-    public boolean isCompacting() {
-        return compacting;
+    /** Returns how far the state exceeds its share. */
+    public SpacePressure pressure() {
+        return SpacePressure.of(usedBytes.getAsLong(), shareBytes);
     }
 
     /**
      * Checks the state after entries were applied. This protects a member that has less memory than
      * the proposing one. Apply thread only.
      *
-     * <p>The state may exceed its share by a quarter while the excess may be temporary. Otherwise a
-     * member that replays its log would raise an alarm that the operator has already resolved.
+     * <p>A member that is catching up may exceed its share by a quarter. Otherwise a replay of the
+     * log would raise an alarm that the operator has already resolved. Compacted history never
+     * raises the alarm; the apply loop deletes it before the state grows beyond that quarter.
      *
      * @param caughtUp whether all committed entries are applied
      * @param compacting whether a compaction has records left to delete
@@ -91,10 +91,12 @@ public final class StateMemoryLimit {
      */
     public boolean update(boolean caughtUp, boolean compacting) {
         long bytes = usedBytes.getAsLong();
-        this.compacting = compacting;
         boolean grew = bytes > previousBytes;
         previousBytes = bytes;
-        return grew && bytes > (caughtUp && !compacting ? shareBytes : shareBytes + shareBytes / 4);
+        SpacePressure pressure = SpacePressure.of(bytes, shareBytes);
+        return grew
+                && !compacting
+                && (caughtUp ? pressure != SpacePressure.NONE : pressure == SpacePressure.CRITICAL);
     }
 
     /** Logs the cause of the alarm, which tells it from an exceeded backend quota. */

@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
@@ -72,6 +73,7 @@ public final class Proposer {
     private final int maxRequestBytes;
     private final long timeoutNanos;
     private final LongSupplier applyBacklog;
+    private final Supplier<CompletableFuture<Void>> readBarrier;
     private final PendingProposals pendingProposals;
     private final ProposalThrottle writeThrottle;
     private final ProposalThrottle priorityThrottle;
@@ -86,6 +88,7 @@ public final class Proposer {
      * Creates a proposer.
      *
      * @param applyBacklog supplies the number of committed but unapplied entries
+     * @param readBarrier completes when this member has applied all committed entries
      * @param pendingProposals tracks the proposals in flight
      * @param raftEventSink receives the admitted proposals
      * @param isStopping whether the member is stopping
@@ -100,6 +103,7 @@ public final class Proposer {
             DiskSpaceMonitor diskMonitor,
             RequestIdGenerator requestIds,
             LongSupplier applyBacklog,
+            Supplier<CompletableFuture<Void>> readBarrier,
             PendingProposals pendingProposals,
             Consumer<RaftEvent> raftEventSink,
             NodeMetrics metrics,
@@ -114,6 +118,7 @@ public final class Proposer {
         this.maxRequestBytes = config.maxRequestBytes();
         this.timeoutNanos = config.requestTimeout().toNanos();
         this.applyBacklog = applyBacklog;
+        this.readBarrier = readBarrier;
         this.pendingProposals = pendingProposals;
         this.raftEventSink = raftEventSink;
         this.metrics = metrics;
@@ -175,11 +180,27 @@ public final class Proposer {
                         command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
-        if (!quota.admits(command)) return rejectAfter(raiseQuotaAlarm());
-        if (!stateMemory.admits(command)) {
-            return stateMemory.isCompacting()
-                    ? CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception())
-                    : rejectAfter(raiseMemoryAlarm());
+        return admitAndPost(command, caller, term, idempotent, /* caughtUp= */ false);
+    }
+
+    /**
+     * Posts a valid command if the state has room for it. A member that lags may not have applied a
+     * compaction yet, so it catches up and checks again before it raises the alarm.
+     */
+    private CompletableFuture<Result> admitAndPost(
+            Command command, Caller caller, long term, boolean idempotent, boolean caughtUp) {
+        boolean compacting = state.hasCompactedHistory();
+        boolean fitsQuota = quota.admits(command);
+        if (!fitsQuota || !stateMemory.admits(command)) {
+            if (fitsQuota && compacting) {
+                return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
+            }
+            if (caughtUp || state.alarms().contains(new Alarm(memberId, Alarm.NOSPACE))) {
+                return rejectAfter(fitsQuota ? raiseMemoryAlarm() : raiseQuotaAlarm());
+            }
+            return readBarrier
+                    .get()
+                    .thenCompose(_ -> admitAndPost(command, caller, term, idempotent, true));
         }
         if (isExcessAlarm(command)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());

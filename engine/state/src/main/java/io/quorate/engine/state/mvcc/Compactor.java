@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Performs physical compaction: scans the records up to the compact revision in bounded steps,
- * hashes them, and deletes those that are no longer readable.
+ * Performs physical compaction: scans the records up to the compact revision in bounded steps, and
+ * deletes those that are no longer readable. Values are read only if the compaction is hashed.
  *
  * <p>After compaction to revision C, each key keeps its newest version at or before C and all later
  * versions. A tombstone before C is deleted too. A tombstone exactly at C stays until the next
@@ -38,13 +38,16 @@ import java.util.concurrent.CompletableFuture;
  * the scan restarts. A compaction that is requested while another is running waits for it, and of
  * several waiting ones only the last runs.
  *
- * <p>Confined to the apply thread, except for {@link #whenCompacted(long)}.
+ * <p>Confined to the apply thread, except where noted.
  */
 public final class Compactor {
     private static final byte[] FIRST_REVISION_KEY = RevisionKey.of(0, 0, false);
 
-    /** A step ends after this many bytes of records, regardless of their number. */
-    private static final int MAX_STEP_BYTES = 1 << 20;
+    /** A step that hashes ends after this many bytes of records, regardless of their number. */
+    private static final int MAX_HASHED_STEP_BYTES = 1 << 20;
+
+    /** The limit for other steps. A backend may be unable to skip the values. */
+    private static final int MAX_STEP_BYTES = 8 << 20;
 
     private static final String SCHEDULED_REVISION_KEY = "scheduledCompactRev";
     private static final String FINISHED_REVISION_KEY = "finishedCompactRev";
@@ -77,7 +80,10 @@ public final class Compactor {
     /** Whether all records up to the scheduled revision are in the store. */
     private boolean compactCommandCommitted;
 
+    private volatile boolean hasCompactedHistory;
+
     private final KeyValueCodec codec = new KeyValueCodec();
+    private final RecordMetadataReader metadata = new RecordMetadataReader(codec);
 
     /**
      * The revision of the last compaction whose final commit has completed. Guarded by {@link
@@ -117,23 +123,34 @@ public final class Compactor {
      * Schedules the physical compaction for a Compact command.
      *
      * @param previousRevision the previous compact revision, or -1 if there is none
+     * @param wantsHash whether to hash the records; see {@link CompactionHashPolicy}
      */
-    public void schedule(long revision, long previousRevision, WriteBatch batch) {
+    public void schedule(
+            long revision, long previousRevision, boolean wantsHash, WriteBatch batch) {
         // Skip the hash if an earlier compaction is unfinished: its remaining records differ
         // between members, and so would the hash. Also skip it for revision 0, which has no records
         // and in a hash request means the current revision.
-        boolean shouldHash = !running && scheduledRevision == finishedRevision && revision > 0;
+        boolean canHash = !running && scheduledRevision == finishedRevision && revision > 0;
         scheduledRevision = revision;
         compactCommandCommitted = false;
         meta.put(SCHEDULED_REVISION_KEY, RevisionKey.of(revision, 0, false), batch);
         if (running) return;
         startScan();
-        if (shouldHash) hasher = new CompactionHasher(index, previousRevision, revision);
+        if (canHash && wantsHash) hasher = new CompactionHasher(index, previousRevision, revision);
     }
 
-    /** Signals that the batch with the Compact command has been committed to the store. */
+    /** Signals that the store has accepted the pending batch. */
     public void committed() {
         compactCommandCommitted = true;
+        if (hasCompactedHistory && !running) hasCompactedHistory = false;
+    }
+
+    /**
+     * Returns whether the store may hold records that a compaction has yet to delete. Once this has
+     * returned false, the store's size no longer includes them. Thread-safe.
+     */
+    public boolean hasCompactedHistory() {
+        return hasCompactedHistory;
     }
 
     public CompactionHashes hashes() {
@@ -168,7 +185,7 @@ public final class Compactor {
     }
 
     /**
-     * Processes up to {@code maxRecords} records, or about 1 MiB. Does nothing until the batch with
+     * Processes up to {@code maxRecords} records, or a few MiB. Does nothing until the batch with
      * the Compact command has been committed.
      *
      * @param maxRecords at least 1
@@ -181,15 +198,15 @@ public final class Compactor {
         byte[] end = RevisionKey.of(targetRevision + 1, 0, false);
         try (ReadView view = store.view();
                 Cursor cursor = view.cursor(Keyspaces.KEY, nextKey, end, false)) {
-            int scannedBytes = 0;
+            long remainingBytes = hasher == null ? MAX_STEP_BYTES : MAX_HASHED_STEP_BYTES;
             for (int scannedRecords = 0;
-                    scannedRecords < maxRecords && scannedBytes < MAX_STEP_BYTES;
+                    scannedRecords < maxRecords && remainingBytes > 0;
                     scannedRecords++) {
                 if (!cursor.next()) return Optional.of(finishScan(revision, batch));
                 byte[] revisionKey = cursor.key();
-                byte[] record = cursor.value();
-                scannedBytes += record.length;
-                compactRecord(revisionKey, record, batch);
+                int recordBytes = metadata.read(cursor);
+                remainingBytes -= recordBytes;
+                compactRecord(cursor, recordBytes, batch);
                 nextKey =
                         RevisionKey.of(
                                 RevisionKey.mainRevision(revisionKey),
@@ -200,15 +217,17 @@ public final class Compactor {
         return Optional.empty();
     }
 
-    private void compactRecord(byte[] revisionKey, byte[] record, WriteBatch batch) {
-        byte[] key = codec.read(record).key();
+    /** Handles the cursor's current record, whose metadata is in {@link #codec}. */
+    private void compactRecord(Cursor cursor, int recordBytes, WriteBatch batch) {
+        byte[] revisionKey = cursor.key();
+        byte[] key = codec.key();
         IndexEntry newest = KeyIndex.get(index.root(), key);
         IndexEntry newestAtTarget = newest == null ? null : newest.newestAt(targetRevision);
         boolean isNewest =
                 newestAtTarget != null
                         && newestAtTarget.mainRevision == RevisionKey.mainRevision(revisionKey)
                         && newestAtTarget.subRevision() == RevisionKey.subRevision(revisionKey);
-        if (hasher != null) hasher.add(revisionKey, record, isNewest);
+        if (hasher != null) hasher.add(revisionKey, cursor.value(), isNewest);
         if (newestAtTarget != null && isNewest) {
             long main = newestAtTarget.mainRevision;
             int sub = newestAtTarget.subRevision();
@@ -222,7 +241,7 @@ public final class Compactor {
         if (RevisionKey.isTombstone(revisionKey)
                 && RevisionKey.mainRevision(revisionKey) == targetRevision
                 && (isNewest || newestAtTarget == null)) {
-            scanTombstoneBytes += revisionKey.length + record.length;
+            scanTombstoneBytes += revisionKey.length + recordBytes;
             return;
         }
         batch.delete(Keyspaces.KEY, revisionKey);
@@ -269,6 +288,7 @@ public final class Compactor {
 
     private void startScan() {
         running = true;
+        hasCompactedHistory = true;
         targetRevision = scheduledRevision;
         nextKey = FIRST_REVISION_KEY;
         deletedRecords = 0;

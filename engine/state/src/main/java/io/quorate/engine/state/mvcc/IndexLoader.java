@@ -18,21 +18,8 @@ import io.quorate.spi.storage.ReadView;
  * so loading needs no memory besides the index.
  */
 public final class IndexLoader {
-    /**
-     * Number of bytes read from the start of a record: enough for the fields that precede the
-     * value, if the key has up to about 100 bytes.
-     */
-    private static final int PREFIX_BYTES = 128;
-
-    /**
-     * Number of bytes read from the end of a record: enough for the lease field, which follows the
-     * value.
-     */
-    private static final int SUFFIX_BYTES = 16;
-
     private final KeyValueCodec codec = new KeyValueCodec();
-    private final byte[] prefix = new byte[PREFIX_BYTES];
-    private final byte[] suffix = new byte[SUFFIX_BYTES];
+    private final RecordMetadataReader metadata = new RecordMetadataReader(codec);
 
     private final KeyIndex index;
     private long lastRevision = 1;
@@ -80,8 +67,7 @@ public final class IndexLoader {
 
     private IndexEntry readEntry(Cursor cursor) {
         byte[] revisionKey = cursor.key();
-        int length = cursor.readValuePrefixAndSuffix(prefix, suffix);
-        if (!codec.readPrefixAndSuffix(prefix, suffix, length)) codec.read(cursor.value());
+        int length = metadata.read(cursor);
         long mainRevision = RevisionKey.mainRevision(revisionKey);
         int subRevision = (int) RevisionKey.subRevision(revisionKey);
         if (RevisionKey.isTombstone(revisionKey)) {

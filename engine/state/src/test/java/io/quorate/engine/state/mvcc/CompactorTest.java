@@ -268,6 +268,18 @@ class CompactorTest {
     }
 
     @Test
+    void compactedHistoryRemainsUntilTheLastDeletionsAreCommitted() {
+        fixture.put("a", "1");
+        fixture.compact(fixture.put("a", "2").revision());
+        assertTrue(fixture.state.hasCompactedHistory());
+        fixture.restart();
+        while (fixture.state.isCompactionPending()) fixture.state.compactStep(1000);
+        assertTrue(fixture.state.hasCompactedHistory());
+        fixture.commit();
+        assertFalse(fixture.state.hasCompactedHistory());
+    }
+
+    @Test
     @Tag("SE-12")
     void stepHonorsRecordLimit() {
         for (int i = 0; i < 100; i++) fixture.put("a", "" + i);

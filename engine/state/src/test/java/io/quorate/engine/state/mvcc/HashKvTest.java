@@ -161,6 +161,48 @@ class HashKvTest {
     }
 
     @Test
+    @Tag("SE-67")
+    void largeStoreIsHashedOnceACompactionHashHasBeenRequested() {
+        reopenAsLargeStore();
+        long revision = putAndCompact();
+        fixture.state.hashKv(0);
+        assertEquals(List.of(), fixture.state.compactionHashes());
+
+        assertEquals(revision, fixture.state.hashKv(revision).compactRevision(), "recomputed");
+
+        assertEquals(revision, fixture.state.hashKv(putAndCompact()).compactRevision(), "cached");
+    }
+
+    @Test
+    @Tag("SE-67")
+    void largeStoreIsHashedForTheCheckAndForEtcdPeers() {
+        reopenAsLargeStore();
+        fixture.state.requireCompactionHashes();
+        putAndCompact();
+        assertEquals(1, fixture.state.compactionHashes().size());
+        assertTrue(new CompactionHashPolicy().shouldHash(Long.MAX_VALUE, true));
+    }
+
+    private void reopenAsLargeStore() {
+        fixture.state.close();
+        fixture.state =
+                StateMachine.open(
+                        new ForwardingStateStore(fixture.store) {
+                            @Override
+                            public long sizeInUse() {
+                                return CompactionHashPolicy.SMALL_STORE_BYTES + 1;
+                            }
+                        });
+    }
+
+    private long putAndCompact() {
+        long revision = fixture.put("a", "1").revision();
+        fixture.compact(revision);
+        fixture.finishCompaction();
+        return revision;
+    }
+
+    @Test
     @Tag("MA-11")
     void storeHashCoversAlarmsButNotMemberLocalMeta() {
         fixture.put("a", "1");
