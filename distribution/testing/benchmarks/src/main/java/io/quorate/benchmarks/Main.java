@@ -84,7 +84,7 @@ start            time from process start to the first Range response, and idle m
 memory           start with 1000000 keys and one round
 failover         time from killing the leader to the next successful request
   --members N         cluster size (3)
-  --kills N           leader kills per round (5)
+  --kills N           leader kills per round, without and with peer TLS (5)
 catch-up         time for an empty member to catch up with --keys (1000000)
 takeover         a start on etcd's data of --keys (780000) against the restore and start
                  of etcd, which is the last --server

@@ -322,7 +322,7 @@ public final class Node implements AutoCloseable {
      * Returns a future that completes when the local state includes every write acknowledged before
      * this call, so that a subsequent local read is linearizable. Concurrent calls share one
      * ReadIndex round. Fails with an {@link io.quorate.engine.state.model.EtcdException}: TIMEOUT,
-     * LEADER_CHANGED, OVERLOADED or STOPPED.
+     * OVERLOADED or STOPPED.
      */
     public CompletableFuture<Void> readBarrier() {
         return components.readLimit.start(components.inbox::readBarrier);

@@ -109,6 +109,9 @@ final class NodeComponents {
 
     private static final int MAX_INFLIGHT_MESSAGES = 512;
 
+    /** Staggers the campaigns of an early election: 25 ms apart with the default heartbeat. */
+    private static final int EARLY_CAMPAIGNS_PER_TICK = 4;
+
     // Names for the positional arguments of RaftConfig.
     private static final int HEARTBEAT_TICKS = 1;
     private static final boolean ASYNC_STORAGE_WRITES = true;
@@ -453,7 +456,6 @@ final class NodeComponents {
     private Lessor createLessor() {
         var timing =
                 new Lessor.Timing(
-                        config.tick().toNanos(),
                         config.electionTimeout().toNanos(),
                         config.requestTimeout().toNanos(),
                         config.leaseCheckpoint() ? LEASE_CHECKPOINT_INTERVAL.toNanos() : 0);
@@ -468,6 +470,11 @@ final class NodeComponents {
                     @Override
                     public CompletableFuture<Void> readBarrier() {
                         return inbox.readBarrier(LEASE_APPLY_TIMEOUT.toNanos());
+                    }
+
+                    @Override
+                    public CompletableFuture<Void> confirmLeader() {
+                        return inbox.confirmLeader();
                     }
                 },
                 metrics.leases,
@@ -657,6 +664,14 @@ final class NodeComponents {
         @Override
         public void onLeadershipLost() {
             lessor.demote();
+        }
+
+        @Override
+        public void scheduleEarlyCampaign(int rank) {
+            Runnable campaign = () -> raftMailbox.post(RaftEvent.Signal.CAMPAIGN_EARLY);
+            long delayNanos = rank * config.tick().toNanos() / EARLY_CAMPAIGNS_PER_TICK;
+            if (rank == 0) campaign.run();
+            else runtime.workers().executeAfter(delayNanos, "early-campaign", campaign);
         }
 
         @Override

@@ -576,6 +576,15 @@ final class PeerManager implements PeerSender, AutoCloseable {
             raftEventSink.accept(new RaftEvent.Unreachable(to));
         }
 
+        /**
+         * An etcd leader that is only cut off needs the election timeout to stop renewing leases.
+         */
+        @Override
+        public void onPeerDown(long memberId) {
+            if (!gate.isLegacyPeer(memberId))
+                raftEventSink.accept(new RaftEvent.PeerDown(memberId));
+        }
+
         @Override
         public void onRejected(long memberId, RejectionReason reason, String explanation) {
             if (reason == RejectionReason.CLUSTER_ID_MISMATCH) {

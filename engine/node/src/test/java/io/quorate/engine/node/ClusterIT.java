@@ -61,15 +61,14 @@ final class ClusterIT {
             Replica newLeader = cluster.leaderOtherThan(oldLeader);
             TestMember.await(newLeader.put("key", "after"));
             assertFalse(staleRead.isDone() && !staleRead.isCompletedExceptionally());
+            assertFalse(lostWrite.isDone() && !lostWrite.isCompletedExceptionally());
+            long revision = newLeader.revision();
             cluster.network.rejoin(oldLeader.id());
             assertEquals("after", oldLeader.get("key"));
-            assertEquals(EtcdError.LEADER_CHANGED, TestMember.errorOf(staleRead));
-            assertTrue(
-                    List.of(
-                                    EtcdError.TIMEOUT,
-                                    EtcdError.TIMEOUT_LEADER_FAILURE,
-                                    EtcdError.TIMEOUT_CONNECTION_LOST)
-                            .contains(TestMember.errorOf(lostWrite)));
+            // Both requests are retried with the new leader.
+            TestMember.await(staleRead);
+            TestMember.await(lostWrite);
+            assertEquals(revision + 1, oldLeader.revision());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -198,7 +197,7 @@ final class ClusterIT {
             CompletableFuture<Void> pendingRead = leader.node.readBarrier();
             others.forEach(other -> cluster.network.rejoin(other.id()));
             TestMember.await(pendingWrite);
-            TestCluster.awaitRead(pendingRead); // The read may also fail with LEADER_CHANGED.
+            TestMember.await(pendingRead);
             assertEquals("value", others.getFirst().get("key"));
         }
     }

@@ -14,8 +14,6 @@ import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.model.EtcdError;
-import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
@@ -337,17 +335,6 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Waits for a read barrier. Returns false if it failed with LEADER_CHANGED. */
-    static boolean awaitRead(CompletableFuture<Void> read) {
-        try {
-            TestMember.await(read);
-            return true;
-        } catch (EtcdException e) {
-            if (e.error() != EtcdError.LEADER_CHANGED) throw e;
-            return false;
-        }
-    }
-
     /**
      * Waits until all members have caught up, and returns whether their key-value hashes are equal.
      */
@@ -472,7 +459,7 @@ public final class TestCluster implements AutoCloseable {
 
         /** Returns the value from a linearizable read, or null. Retries after a leader change. */
         public String get(String key) {
-            until(() -> awaitRead(node.readBarrier()));
+            TestMember.await(node.readBarrier());
             return getLocally(key);
         }
 

@@ -79,6 +79,7 @@ final class Follower implements RoleHandler {
     private void recordLeaderContact(Message m) {
         raft.electionElapsed = 0;
         raft.leader = m.from();
+        raft.earlyElection = null;
     }
 
     // ---- requests from the leader (Raft §5.3, §7)
@@ -205,7 +206,7 @@ final class Follower implements RoleHandler {
                     raft.id, raft.leader, raft.term);
             throw new ProposalDroppedException();
         }
-        raft.send(MessageFactory.propose(raft.leader, originalSender(m), m.entries()));
+        raft.send(MessageFactory.propose(raft.leader, originalSender(m), m.term(), m.entries()));
     }
 
     private void forwardLeaderTransfer(Message m) {
@@ -246,6 +247,18 @@ final class Follower implements RoleHandler {
             return;
         }
         raft.readStates.add(new ReadState(m.index(), contexts.getFirst().data()));
+    }
+
+    /** Starts an {@link EarlyElection} if the member is the leader, and returns whether it did. */
+    boolean onMemberDown(long memberId) {
+        // Without pre-vote, a false report would raise the term and depose the leader.
+        boolean enabled =
+                raft.config.preVote() && raft.config.readMode() == RaftConfig.ReadMode.SAFE;
+        if (!enabled || memberId == Raft.NONE || memberId != raft.leader) return false;
+        raft.logger.info("%x found leader %x down at term %d", raft.id, memberId, raft.term);
+        raft.leader = Raft.NONE;
+        raft.earlyElection = new EarlyElection(raft);
+        return true;
     }
 
     private void forgetLeader() {

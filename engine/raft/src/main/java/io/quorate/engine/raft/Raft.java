@@ -30,6 +30,7 @@ import java.util.List;
  * (start)        FOLLOWER       always                                            as stored
  * FOLLOWER       PRE_CANDIDATE  election timeout or campaign, with pre-vote       unchanged
  * FOLLOWER       CANDIDATE      the same without pre-vote, or TIMEOUT_NOW         term + 1, self
+ * FOLLOWER       PRE_CANDIDATE  the leader is down; see {@link EarlyElection}     unchanged
  * PRE_CANDIDATE  PRE_CANDIDATE  election timeout                                  unchanged
  * PRE_CANDIDATE  CANDIDATE      pre-vote won                                      term + 1, self
  * PRE_CANDIDATE  FOLLOWER       pre-vote lost, or message from current leader     unchanged
@@ -90,6 +91,9 @@ final class Raft {
     int electionElapsed;
 
     int randomizedElectionTicks;
+
+    /** Null unless the leader was recently reported to be down. */
+    @Nullable EarlyElection earlyElection;
 
     /** Messages to other members that may be sent immediately. */
     List<Message> messages = new ArrayList<>();
@@ -221,7 +225,9 @@ final class Raft {
             return false;
         }
         // A pre-vote request, and a granted pre-vote, carry a future term that may never start.
-        if (m.type() == MessageType.PRE_VOTE) return true;
+        if (m.type() == MessageType.PRE_VOTE) {
+            return earlyElection == null || earlyElection.onPreVoteRequest(m);
+        }
         if (m.type() == MessageType.PRE_VOTE_RESP && !m.reject()) return true;
         logger.info(
                 "%x [term: %d] received a %s message with higher term from %x [term: %d]",
@@ -338,6 +344,7 @@ final class Raft {
             vote = NONE;
         }
         leader = NONE;
+        earlyElection = null;
         electionElapsed = 0;
         randomizedElectionTicks =
                 config.electionTicks() + config.random().nextInt(config.electionTicks());
@@ -370,6 +377,11 @@ final class Raft {
         leader = NONE;
         roleHandler = new Candidate(this, RaftRole.PRE_CANDIDATE);
         logger.info("%x became pre-candidate at term %d", id, term);
+    }
+
+    /** Makes a pre-candidate a follower again, without restarting its election timer. */
+    void abandonPreVote() {
+        if (role() == RaftRole.PRE_CANDIDATE) roleHandler = new Follower(this);
     }
 
     void becomeLeader() {
@@ -405,6 +417,8 @@ final class Raft {
     /** Advances the election timer and campaigns when it expires. */
     void tickElection() {
         electionElapsed++;
+        if (electionElapsed >= config.electionTicks()) earlyElection = null;
+        if (earlyElection != null) earlyElection.tick();
         if (electionElapsed >= randomizedElectionTicks && isPromotable()) {
             electionElapsed = 0;
             hup(config.preVote() ? Campaign.PRE_ELECTION : Campaign.ELECTION);

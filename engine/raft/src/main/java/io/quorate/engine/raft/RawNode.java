@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 
 /**
  * One member of a Raft group, as a deterministic state machine. It takes ticks, messages and
@@ -136,6 +137,18 @@ public final class RawNode {
     }
 
     /**
+     * Proposes entries like {@link #propose(List)}, but only to the leader of the current term.
+     * Members in a later term ignore the proposal. If the committed log reaches a later term
+     * without the entries, they will therefore never be committed and can be proposed again.
+     *
+     * @return the current term
+     */
+    public long proposeInCurrentTerm(List<Entry> entries) throws ProposalDroppedException {
+        raft.step(MessageFactory.propose(Raft.NONE, raft.id, raft.term, entries));
+        return raft.term;
+    }
+
+    /**
      * Proposes a configuration change. It is replaced with an empty entry if another change is
      * pending.
      */
@@ -218,6 +231,28 @@ public final class RawNode {
     public void forgetLeader() {
         stepLocal(
                 MessageFactory.withoutPayload(MessageType.FORGET_LEADER, Raft.NONE, Raft.NONE, 0));
+    }
+
+    /**
+     * Reports that a member appears to be down. If it is the leader, this member forgets it and
+     * takes part in an early election (ADR 36). A false report does not affect safety. Has no
+     * effect without pre-vote or with lease-based reads.
+     *
+     * @return the rank of this member among the remaining voters, from 0, if an early election has
+     *     started. The caller should call {@link #campaignEarly} after a delay that is proportional
+     *     to the rank
+     */
+    public OptionalInt reportDown(long id) {
+        if (!(raft.roleHandler instanceof Follower follower) || !follower.onMemberDown(id)) {
+            return OptionalInt.empty();
+        }
+        int rank = raft.tracker.membership().voters().ids().without(id).toList().indexOf(raft.id);
+        return rank < 0 ? OptionalInt.empty() : OptionalInt.of(rank);
+    }
+
+    /** Requests pre-votes if the early election that {@link #reportDown} started still needs it. */
+    public void campaignEarly() {
+        if (raft.earlyElection != null) raft.earlyElection.campaign();
     }
 
     /** Reports that a message to a member could not be delivered. */

@@ -328,11 +328,19 @@ final class RandomGroup {
             case TRANSFER ->
                     leaderOrElse(member).node.transferLeader(1 + random.nextInt(MEMBER_COUNT));
             case UNREACHABLE -> member.node.reportUnreachable(1 + random.nextInt(MEMBER_COUNT));
-            case FORGET_LEADER -> member.node.forgetLeader();
+            case FORGET_LEADER -> {
+                if (random.nextBoolean()) member.node.forgetLeader();
+                else reportLeaderDown(member);
+            }
             case CHANGE_LOSS -> lossPercent = random.nextInt(4) * random.nextInt(10);
             case CAMPAIGN -> member.node.campaign();
         }
         checkInvariants(member);
+    }
+
+    private static void reportLeaderDown(Member member) {
+        if (member.node.reportDown(member.node.raft.leader).isPresent())
+            member.node.campaignEarly();
     }
 
     private void deliverRandomMessage() {

@@ -56,6 +56,17 @@ public interface TransportHandler {
     void onUnreachable(long to);
 
     /**
+     * Reports that the process of a peer appears to have exited: the connection that carried its
+     * messages has closed, and a new connection to it was refused. If the peer is the leader, the
+     * remaining members then elect another without waiting for the election timeout.
+     *
+     * <p>The report is optional, and a false one does not affect safety. It can cause an
+     * unnecessary election, so a transport must not report a peer that is only slow or silent, that
+     * still accepts connections, or whose messages still arrive.
+     */
+    default void onPeerDown(long memberId) {}
+
+    /**
      * Reports that a peer rejected this member, or that this member rejected a peer. Called for
      * each connection attempt.
      *

@@ -61,6 +61,11 @@ public final class GuardedHandler implements TransportHandler, AutoCloseable {
     }
 
     @Override
+    public void onPeerDown(long memberId) {
+        invokeIfOpen(() -> handler.onPeerDown(memberId));
+    }
+
+    @Override
     public void onRejected(long memberId, RejectionReason reason, String explanation) {
         invokeIfOpen(() -> handler.onRejected(memberId, reason, explanation));
     }

@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.SnapshotBody;
+import io.quorate.transport.common.PeerDownDetector;
 import io.quorate.transport.common.PeerUrls;
 
 import java.io.IOException;
@@ -37,7 +38,9 @@ final class RemotePeer {
     private final List<ReconnectingDialer> readerDialers;
     private final Map<StreamType, StreamWriter> writers = new ConcurrentHashMap<>();
     private final Set<SnapshotUpload> snapshots = ConcurrentHashMap.newKeySet();
+    private final PeerDownDetector downDetector;
     private volatile boolean lastMessageDropped;
+    private volatile boolean readingMessages;
 
     // Written under the monitor, which is never held while the handler is called.
     private volatile OptionalLong connectedSince = OptionalLong.empty();
@@ -48,20 +51,27 @@ final class RemotePeer {
         this.peer = peer;
         this.urls = PeerUrls.dialableUrls(peer);
         this.peerId = peer.memberId();
+        this.downDetector = new PeerDownDetector(context.handler(), context.settings());
         this.pipeline = new Pipeline(context, peerId, this::onConnected, this::onFailure);
         this.readerDialers =
                 List.of(
-                        startReader(StreamType.MESSAGES, pipeline::setVerifiedUrl),
-                        startReader(StreamType.APPENDS, url -> {}));
+                        startReader(
+                                StreamType.MESSAGES,
+                                pipeline::setVerifiedUrl,
+                                this::setReadingMessages),
+                        startReader(StreamType.APPENDS, url -> {}, open -> {}));
         startThread("peer-to-", pipeline);
     }
 
     private ReconnectingDialer startReader(
-            StreamType streamType, Consumer<Optional<MemberUrl>> onAttempt) {
+            StreamType streamType,
+            Consumer<Optional<MemberUrl>> onAttempt,
+            Consumer<Boolean> onOpenChanged) {
         var dialer = new ReconnectingDialer(context);
         startThread(
                 "peer-" + streamType.name().toLowerCase(Locale.ROOT) + "-reader-",
-                new StreamReader(context, peer, urls, streamType, dialer, onAttempt));
+                new StreamReader(
+                        context, peer, urls, streamType, dialer, onAttempt, onOpenChanged));
         return dialer;
     }
 
@@ -117,6 +127,22 @@ final class RemotePeer {
             writers.remove(streamType, writer);
             writer.close();
             if (!closed) context.handler().onUnreachable(peerId);
+            if (streamType == StreamType.MESSAGES) probeIfNoStream();
+        }
+    }
+
+    private void setReadingMessages(boolean reading) {
+        readingMessages = reading;
+        probeIfNoStream();
+    }
+
+    /**
+     * Checks whether the peer is down once both message streams have ended. While it can still dial
+     * this member, its messages arrive through its pipeline.
+     */
+    private void probeIfNoStream() {
+        if (!closed && !readingMessages && !writers.containsKey(StreamType.MESSAGES)) {
+            downDetector.onConnectionClosed(peer);
         }
     }
 

@@ -27,6 +27,7 @@ final class StreamReader implements Runnable {
     private final StreamType streamType;
     private final ReconnectingDialer dialer;
     private final Consumer<Optional<MemberUrl>> onAttempt;
+    private final Consumer<Boolean> onOpenChanged;
     private int consecutiveFailures;
     private String lastError = "";
 
@@ -35,6 +36,7 @@ final class StreamReader implements Runnable {
      *
      * @param onAttempt receives the result of each attempt: the URL at which the request passed the
      *     peer's checks, or empty if the attempt failed
+     * @param onOpenChanged receives true when the stream opens, and false when it ends
      */
     StreamReader(
             TransportContext context,
@@ -42,13 +44,15 @@ final class StreamReader implements Runnable {
             List<MemberUrl> urls,
             StreamType streamType,
             ReconnectingDialer dialer,
-            Consumer<Optional<MemberUrl>> onAttempt) {
+            Consumer<Optional<MemberUrl>> onAttempt,
+            Consumer<Boolean> onOpenChanged) {
         this.context = context;
         this.peer = peer;
         this.urls = urls;
         this.streamType = streamType;
         this.dialer = dialer;
         this.onAttempt = onAttempt;
+        this.onOpenChanged = onOpenChanged;
     }
 
     @Override
@@ -90,12 +94,14 @@ final class StreamReader implements Runnable {
         if (response.status() != HTTP_OK) return;
         consecutiveFailures = 0;
         lastError = "";
+        onOpenChanged.accept(true);
         try (var reservation = context.receiveLimit().newReservation(connection)) {
             StreamType.Decoder decoder =
                     streamType.decoder(body, peer.memberId(), context.localMemberId(), reservation);
             while (true) context.deliver(peer.memberId(), decoder.next());
         } finally {
             if (!dialer.isClosed()) context.metrics().receiveFailed(peer.memberId());
+            onOpenChanged.accept(false);
         }
     }
 

@@ -12,6 +12,11 @@ final class RaftHttpTransportIT extends TransportContract {
     }
 
     @Override
+    protected boolean reportsPeerDown() {
+        return true;
+    }
+
+    @Override
     protected Map<String, String> shortTimeoutSettings() {
         return Map.of(
                 "connect-timeout", "2s",

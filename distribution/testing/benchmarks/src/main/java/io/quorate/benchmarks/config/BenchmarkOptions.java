@@ -416,7 +416,7 @@ public final class BenchmarkOptions {
                             2.5 * populateSeconds
                                     + idleDuration.toSeconds() * (populateSeconds == 0 ? 1 : 2)
                                     + 2;
-                    case FAILOVER -> kills * 5.0;
+                    case FAILOVER -> 2 * kills * 5.0;
                     case CATCH_UP, TAKEOVER -> 2 * populateSeconds + 2;
                     case COMPACTION, DEFRAGMENTATION ->
                             populateSeconds + windowSeconds + duration.toSeconds() + 2;

@@ -19,10 +19,14 @@ public record SelfSignedCertificate(Path certificate, Path key) {
         return new SelfSignedCertificate(certificate, key);
     }
 
-    /** Returns the flags that make a member require mutual TLS from clients and peers. */
-    List<String> serverFlags() {
+    /**
+     * Returns the flags that make a member require mutual TLS.
+     *
+     * @param prefixes {@code --} for clients, and {@code --peer-} for peers
+     */
+    List<String> serverFlags(String... prefixes) {
         List<String> flags = new ArrayList<>();
-        for (String prefix : List.of("--", "--peer-")) {
+        for (String prefix : prefixes) {
             flags.add(prefix + "cert-file=" + certificate);
             flags.add(prefix + "key-file=" + key);
             flags.add(prefix + "trusted-ca-file=" + certificate);

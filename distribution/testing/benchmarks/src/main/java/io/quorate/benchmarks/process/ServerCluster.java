@@ -87,10 +87,28 @@ public final class ServerCluster implements AutoCloseable {
     public static ServerCluster withMutualTls(
             BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
             throws IOException {
-        List<String> flags = new ArrayList<>(tls.serverFlags());
+        return withTls(options, server, "https", tls.serverFlags("--", "--peer-"));
+    }
+
+    /**
+     * Bootstraps a cluster that requires mutual TLS from peers, and serves clients in plaintext.
+     */
+    public static ServerCluster withPeerTls(
+            BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
+            throws IOException {
+        return withTls(options, server, "http", tls.serverFlags("--peer-"));
+    }
+
+    private static ServerCluster withTls(
+            BenchmarkOptions options,
+            BenchmarkOptions.Server server,
+            String clientScheme,
+            List<String> tlsFlags)
+            throws IOException {
+        List<String> flags = new ArrayList<>(tlsFlags);
         flags.addAll(options.serverFlags());
         List<ServerProcess.Member> members =
-                ServerProcess.Member.allocate(options.members(), "https");
+                ServerProcess.Member.allocate(options.members(), clientScheme, "https");
         return new ServerCluster(options, server, List.of(), flags, members, members.size());
     }
 

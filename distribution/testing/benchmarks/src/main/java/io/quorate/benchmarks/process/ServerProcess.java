@@ -35,25 +35,26 @@ public final class ServerProcess implements AutoCloseable {
     private final long startedNanos;
 
     /** A member's name and addresses, which stay the same across restarts. */
-    public record Member(String name, String scheme, int clientPort, int peerPort) {
+    public record Member(
+            String name, String clientScheme, String peerScheme, int clientPort, int peerPort) {
         public String peerUrl() {
-            return url(peerPort);
+            return url(peerScheme, peerPort);
         }
 
         public String clientUrl() {
-            return url(clientPort);
+            return url(clientScheme, clientPort);
         }
 
-        private String url(int port) {
+        private static String url(String scheme, int port) {
             return scheme + "://127.0.0.1:" + port;
         }
 
         /** Returns plaintext members with ports that are currently free. */
         public static List<Member> allocate(int count) {
-            return allocate(count, "http");
+            return allocate(count, "http", "http");
         }
 
-        static List<Member> allocate(int count, String scheme) {
+        static List<Member> allocate(int count, String clientScheme, String peerScheme) {
             List<ServerSocket> sockets = new ArrayList<>();
             try {
                 // Keep all sockets open at once, so that no port is allocated twice.
@@ -64,7 +65,9 @@ public final class ServerProcess implements AutoCloseable {
                 for (int i = 0; i < count; i++) {
                     int clientPort = sockets.get(2 * i).getLocalPort();
                     int peerPort = sockets.get(2 * i + 1).getLocalPort();
-                    members.add(new Member("m" + (i + 1), scheme, clientPort, peerPort));
+                    members.add(
+                            new Member(
+                                    "m" + (i + 1), clientScheme, peerScheme, clientPort, peerPort));
                 }
                 for (ServerSocket socket : sockets) socket.close();
                 return members;

@@ -9,11 +9,15 @@ import io.quorate.benchmarks.client.GrpcConnections;
 import io.quorate.benchmarks.client.LoadProfile;
 import io.quorate.benchmarks.client.Rpcs;
 import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.SelfSignedCertificate;
 import io.quorate.benchmarks.process.ServerCluster;
+import io.quorate.benchmarks.process.ServerProcess;
 import io.quorate.benchmarks.report.Report;
 import io.quorate.benchmarks.timing.Sleep;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +29,10 @@ import java.util.function.Consumer;
  * the first acknowledged put and the first linearizable read that were sent after the process
  * exited.
  *
- * <p>Each survivor gets one put and one read every 10 ms. Failed requests are ignored.
+ * <p>Each survivor gets one put and one read every 10 ms, on an open connection and without waiting
+ * for earlier requests. Failed requests are ignored. No client timeout or backoff is therefore part
+ * of the result, and a server is not penalized for the requests that it forwards to the dead
+ * leader. One cluster has plaintext peer connections, and another mutual TLS.
  */
 final class FailoverScenario {
     private static final ByteString KEY = ByteString.copyFromUtf8("failover");
@@ -41,7 +48,30 @@ final class FailoverScenario {
     static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         String loadLabel = LoadProfile.pluralize(options.members(), "member");
-        try (ServerCluster cluster = new ServerCluster(options, server)) {
+        measure(new ServerCluster(options, server), loadLabel, options, server, report);
+        Path directory = Files.createTempDirectory(options.directory(), "certificate-");
+        try {
+            var tls = SelfSignedCertificate.generate(directory);
+            measure(
+                    ServerCluster.withPeerTls(options, server, tls),
+                    loadLabel + ", peer mTLS",
+                    options,
+                    server,
+                    report);
+        } finally {
+            ServerProcess.deleteRecursively(directory);
+        }
+    }
+
+    /** Kills the leaders of a cluster, and closes it. */
+    private static void measure(
+            ServerCluster cluster,
+            String loadLabel,
+            BenchmarkOptions options,
+            BenchmarkOptions.Server server,
+            Report report)
+            throws IOException {
+        try (cluster) {
             for (int kill = 0; kill < options.kills(); kill++) {
                 int leaderIndex = cluster.awaitLeader();
                 // Lets all members learn the leader, and the previously killed member catch up.

@@ -87,7 +87,6 @@ final class ClusterIT {
         Member killedLeader = cluster.awaitLeader();
         long start = System.nanoTime();
         killedLeader.kill();
-        // A write that was forwarded to the dead leader gets no response.
         cluster.await(() ->
                 cluster.etcdctl("put", "after", "kill", "--command-timeout=2s").exitCode() == 0);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);

@@ -48,9 +48,9 @@ import java.util.function.LongSupplier;
  *       every revocation by an earlier leader that will ever be applied has been applied.
  * </ul>
  *
- * <p>A partitioned leader keeps renewing until check-quorum makes it step down, after at most one
- * election timeout. The next leader adds that time to every lease. A process that was paused
- * notices the missed ticks and confirms its leadership with a quorum before it renews.
+ * <p>A partitioned or paused leader may not know that it was deposed. It acknowledges a renewal
+ * only if a quorum has recently confirmed its leadership, and the next leader adds more than that
+ * time to every lease; see {@link LeaderConfirmation}.
  *
  * <p>The lessor thread scans for expired leases. Renewals and queries may come from any thread;
  * {@link #onApplied} is called on the apply thread.
@@ -63,7 +63,6 @@ public final class Lessor implements EventLoop {
     private static final int MAX_REVOKES_IN_FLIGHT = 16;
     private static final int MAX_CHECKPOINT_BATCH_SIZE = 1000;
     private static final int MAX_CHECKPOINT_BATCHES_PER_SCAN = 20;
-    private static final int MAX_MISSED_TICKS = 3;
     private static final long NANOS_PER_SECOND = Duration.ofSeconds(1).toNanos();
 
     private final StateMachine state;
@@ -71,6 +70,7 @@ public final class Lessor implements EventLoop {
     private final LeaseMetrics metrics;
     private final LongSupplier nanoTime;
     private final Timing timing;
+    private final LeaderConfirmation confirmation;
     private final Consumer<Throwable> onFailure;
     private final Mailbox<Event> mailbox = new Mailbox<>();
     private final AtomicBoolean tickPosted = new AtomicBoolean();
@@ -82,7 +82,6 @@ public final class Lessor implements EventLoop {
     /** The same queue once it has loaded all leases and can serve requests. */
     private volatile @Nullable LeaseExpiryQueue servingQueue;
 
-    private volatile long lastTickNanos;
     private volatile boolean closed;
 
     // Guarded by this.
@@ -113,8 +112,9 @@ public final class Lessor implements EventLoop {
         this.nanoTime = nanoTime;
         this.timing = timing;
         this.onFailure = onFailure;
-        this.lastTickNanos = nanoTime.getAsLong();
-        this.lastScanNanos = lastTickNanos;
+        this.confirmation =
+                new LeaderConfirmation(host::confirmLeader, timing.electionTimeoutNanos);
+        this.lastScanNanos = nanoTime.getAsLong();
     }
 
     /** The operations that the lessor needs from its member. */
@@ -130,22 +130,24 @@ public final class Lessor implements EventLoop {
          * TIMEOUT_WAIT_APPLIED if applying it is slow.
          */
         CompletableFuture<Void> readBarrier();
+
+        /**
+         * Returns a future that completes when a quorum has confirmed a leader after this call. If
+         * that is another member, {@link #demote} is called first. Fails with TIMEOUT.
+         */
+        CompletableFuture<Void> confirmLeader();
     }
 
     /**
      * The time settings, in nanoseconds.
      *
-     * @param tickNanos the Raft tick interval
      * @param electionTimeoutNanos the election timeout, which a new leader adds to every lease
      * @param requestTimeoutNanos how long a request waits for a leader, and the retry delay of a
      *     failed revocation
      * @param checkpointIntervalNanos the lease checkpoint interval, or 0 to disable checkpoints
      */
     public record Timing(
-            long tickNanos,
-            long electionTimeoutNanos,
-            long requestTimeoutNanos,
-            long checkpointIntervalNanos) {}
+            long electionTimeoutNanos, long requestTimeoutNanos, long checkpointIntervalNanos) {}
 
     // ---- notifications from the member
 
@@ -193,7 +195,6 @@ public final class Lessor implements EventLoop {
 
     /** Called at each Raft tick. Thread-safe. */
     void tick() {
-        lastTickNanos = nanoTime.getAsLong();
         if (tickPosted.compareAndSet(false, true)) {
             mailbox.post(Event.Signal.TICK);
         }
@@ -227,9 +228,6 @@ public final class Lessor implements EventLoop {
         LeaseExpiryQueue queue = servingQueue;
         if (queue == null) {
             return awaitServingQueue(deadline).thenCompose(ready -> renew(id, deadline));
-        }
-        if (nanoTime.getAsLong() - lastTickNanos > MAX_MISSED_TICKS * timing.tickNanos) {
-            return host.readBarrier().thenCompose(ignored -> renew(queue, id, deadline));
         }
         return renew(queue, id, deadline);
     }
@@ -279,9 +277,16 @@ public final class Lessor implements EventLoop {
 
     private CompletableFuture<Long> renewNow(
             LeaseExpiryQueue queue, LeaseTimer timer, long deadline) {
-        if (timer.tryRenew(nanoTime.getAsLong())) {
-            metrics.renewedCounter.increment();
-            return CompletableFuture.completedFuture(timer.ttl());
+        long now = nanoTime.getAsLong();
+        // Only the acknowledgement waits, so that a slow quorum cannot let the lease expire.
+        if (timer.tryRenew(now)) {
+            return confirmation
+                    .covering(now)
+                    .thenCompose(ignored -> {
+                        if (queue.isClosed()) return renew(timer.id(), deadline);
+                        metrics.renewedCounter.increment();
+                        return CompletableFuture.completedFuture(timer.ttl());
+                    });
         }
         return CompletableFuture.anyOf(timer.whenRevoked(), queue.whenClosed())
                 .thenCompose(ignored ->

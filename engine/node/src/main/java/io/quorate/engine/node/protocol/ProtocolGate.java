@@ -76,6 +76,11 @@ public final class ProtocolGate {
                 || requiredProtocol(message) > legacyVersion;
     }
 
+    /** Returns whether a peer is known to run etcd or a build without version negotiation. */
+    public boolean isLegacyPeer(long memberId) {
+        return negotiator.isLegacyPeer(memberId);
+    }
+
     /** Returns whether the receiver is known to discard a message. */
     public boolean isUndeliverable(Envelope envelope) {
         return envelope.restricted() && negotiator.isLegacyPeer(envelope.message().to());

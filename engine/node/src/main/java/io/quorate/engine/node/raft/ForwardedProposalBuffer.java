@@ -14,7 +14,8 @@ import java.util.function.Predicate;
  * <p>Raft drops them silently. Their senders cannot retry, because they do not know whether the
  * proposals reached the log, so each client would wait for its timeout. This member knows that the
  * proposals were not appended, so it can safely resubmit them. To the other members a buffered
- * proposal looks like a delayed message.
+ * proposal looks like a delayed message. Raft ignores one that carries an earlier term; its sender
+ * resubmits it instead ({@link ProposalAttempt}).
  *
  * <p>Confined to the Raft thread.
  */

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * @param term if not 0, the proposal is made only while this member is the leader of that term
  * @param idempotent whether it may be applied more than once; see {@link ProposalRetries}
  * @param future completed exactly once
+ * @param attempt the state of its last submission to Raft
  */
 public record PendingProposal(
         long id,
@@ -26,4 +27,18 @@ public record PendingProposal(
         long deadline,
         long term,
         boolean idempotent,
-        CompletableFuture<Result> future) {}
+        CompletableFuture<Result> future,
+        ProposalAttempt attempt) {
+    /** Creates a proposal that has not been submitted. */
+    public PendingProposal(
+            long id,
+            Command command,
+            Caller caller,
+            byte[] data,
+            long deadline,
+            long term,
+            boolean idempotent,
+            CompletableFuture<Result> future) {
+        this(id, command, caller, data, deadline, term, idempotent, future, new ProposalAttempt());
+    }
+}

@@ -6,7 +6,10 @@ import io.quorate.engine.state.model.EtcdError;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
@@ -38,15 +41,15 @@ public final class PendingProposals {
     }
 
     /**
-     * Returns the pending proposal for an entry, or null. The data is compared too, so that a
-     * reused ID can never complete the wrong proposal.
+     * Returns the pending proposal for an entry that is being applied, or null. The data is
+     * compared too, so that a reused ID can never complete the wrong proposal. The proposal is
+     * never submitted again afterwards, however long it remains pending.
      */
     public @Nullable PendingProposal find(long id, byte[] data) {
         PendingProposal proposal = byId.get(id);
-        boolean dataMatches =
-                proposal != null
-                        && (proposal.data() == data || Arrays.equals(proposal.data(), data));
-        return dataMatches ? proposal : null;
+        if (proposal == null) return null;
+        proposal.attempt().onApplied();
+        return Arrays.equals(proposal.data(), data) ? proposal : null;
     }
 
     public void complete(PendingProposal proposal, Result result) {
@@ -104,6 +107,29 @@ public final class PendingProposals {
                 fail(proposal, EtcdError.TIMEOUT_LEADER_FAILURE);
             }
         }
+    }
+
+    /** Records that a snapshot has replaced the state; it may include submitted proposals. */
+    void onSnapshotInstalled(long snapshotTerm) {
+        byId.values().forEach(proposal -> proposal.attempt().onSnapshotInstalled(snapshotTerm));
+    }
+
+    /**
+     * Returns the proposals that were lost with the leader of an earlier term, oldest first, to be
+     * submitted again; see {@link ProposalAttempt}. Those whose outcome a snapshot conceals fail
+     * with TIMEOUT_LEADER_FAILURE, which tells clients that the outcome is unknown.
+     *
+     * @param appliedTerm the term of the last applied entry
+     */
+    List<PendingProposal> takeLost(long appliedTerm) {
+        List<PendingProposal> lostProposals = new ArrayList<>();
+        for (PendingProposal proposal : byId.values()) {
+            if (!proposal.attempt().isOvertakenBy(appliedTerm)) continue;
+            if (proposal.attempt().tryReset()) lostProposals.add(proposal);
+            else fail(proposal, EtcdError.TIMEOUT_LEADER_FAILURE);
+        }
+        lostProposals.sort(Comparator.comparingLong(PendingProposal::deadline));
+        return lostProposals;
     }
 
     /** Fails all pending and future proposals with STOPPED. */

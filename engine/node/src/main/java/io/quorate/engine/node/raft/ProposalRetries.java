@@ -8,8 +8,9 @@ import java.util.List;
  * Decides when an idempotent proposal is submitted again, well before its request timeout.
  *
  * <p>Raft reports nothing about a proposal that the network drops, that a new leader overwrites, or
- * that reaches this member inside a snapshot. A client's proposal cannot be resubmitted, because it
- * must be applied at most once. The member's own idempotent proposals can be.
+ * that reaches this member inside a snapshot. A client's proposal must be applied at most once, so
+ * it is resubmitted only if it is known to be lost ({@link ProposalAttempt}). The member's own
+ * idempotent proposals need no such proof.
  *
  * <p>Confined to the Raft thread.
  */
@@ -30,15 +31,18 @@ public final class ProposalRetries {
     }
 
     /**
-     * Records that Raft has accepted a proposal.
+     * Records that Raft has accepted a proposal. One that is bound to a term is never resubmitted.
      *
      * @param forwarded false if this member is the leader, in which case the proposal can be lost
      *     only if the term changes
      */
     void onSubmitted(PendingProposal proposal, long term, boolean forwarded) {
-        attempts.add(
-                new Attempt(
-                        proposal, term, forwarded ? ticks + forwardTimeoutTicks : Long.MAX_VALUE));
+        if (proposal.idempotent()) {
+            long dueTick = forwarded ? ticks + forwardTimeoutTicks : Long.MAX_VALUE;
+            attempts.add(new Attempt(proposal, term, dueTick));
+        } else if (proposal.term() == 0) {
+            proposal.attempt().onSubmitted(term);
+        }
     }
 
     /**

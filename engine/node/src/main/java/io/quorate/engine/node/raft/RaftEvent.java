@@ -69,6 +69,9 @@ public sealed interface RaftEvent {
     /** Messages to a peer could not be delivered. */
     record Unreachable(long peer) implements RaftEvent {}
 
+    /** The process of a peer appears to have exited. */
+    record PeerDown(long peer) implements RaftEvent {}
+
     /** A request to transfer leadership. */
     record TransferLeader(PendingLeaderTransfer transfer) implements RaftEvent {}
 
@@ -96,6 +99,8 @@ public sealed interface RaftEvent {
         TICK,
         /** A log write has completed or failed. */
         WRITE_COMPLETED,
+        /** It is this member's turn to campaign after its leader was found to be down. */
+        CAMPAIGN_EARLY,
         STOP
     }
 }

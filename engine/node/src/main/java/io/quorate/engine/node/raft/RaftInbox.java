@@ -63,6 +63,14 @@ public final class RaftInbox {
         return barrier;
     }
 
+    /**
+     * Returns a future that completes when a quorum has confirmed a leader after this call. Unlike
+     * a read barrier, it does not wait for entries to be applied.
+     */
+    public CompletableFuture<Void> confirmLeader() {
+        return readBarrier(0);
+    }
+
     /** Returns the Raft status, captured by the Raft loop. Fails with STOPPED. */
     public CompletableFuture<RaftStatus> status() {
         CompletableFuture<RaftStatus> future = new CompletableFuture<>();

@@ -94,13 +94,12 @@ public final class RaftLoop implements EventLoop {
     private long steppedBytes;
     private int snapshotsInFlight;
     private boolean proposalsPaused;
-    // Whether the read-index round in flight was started while no leader was reachable.
+    // Whether the request of the read-index round in flight has not been sent to the current
+    // leader.
     private boolean readIndexNeedsResend;
     private boolean mayCampaign = true;
     private long leaderReadyTerm;
     private boolean stopping;
-    // The last leader seen since this member started, or 0.
-    private long lastLeader;
     private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
     private LogPosition applied;
     private volatile View view;
@@ -185,6 +184,9 @@ public final class RaftLoop implements EventLoop {
 
         /** Called when this member stops being the leader. */
         void onLeadershipLost();
+
+        /** Posts {@link RaftEvent.Signal#CAMPAIGN_EARLY} after the delay for a rank. */
+        void scheduleEarlyCampaign(int rank);
 
         /** Called after membership changes were applied. */
         void onMembershipChanged();
@@ -316,6 +318,9 @@ public final class RaftLoop implements EventLoop {
                 raft.reportSnapshot(to, received);
             }
             case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
+            case RaftEvent.PeerDown(long peer) ->
+                    raft.reportDown(peer).ifPresent(callbacks::scheduleEarlyCampaign);
+            case RaftEvent.Signal.CAMPAIGN_EARLY -> raft.campaignEarly();
             case RaftEvent.TransferLeader(PendingLeaderTransfer transfer) ->
                     startLeaderTransfer(transfer);
             case RaftEvent.AdvanceTicks(int ticks) -> handleAdvanceTicks(ticks);
@@ -438,7 +443,7 @@ public final class RaftLoop implements EventLoop {
         for (Message response : appliedEvent.responses()) {
             raft.step(response);
         }
-        applied = appliedEvent.position();
+        setApplied(appliedEvent.position());
         storage.applied(applied.index());
         // A restart must not fall back to the previous configuration: its majority may include a
         // member that has just been removed and is about to exit.
@@ -452,6 +457,13 @@ public final class RaftLoop implements EventLoop {
             leaderReadyTerm = view.term;
             callbacks.onLeaderReady(view.term);
         }
+    }
+
+    private void setApplied(LogPosition position) {
+        if (position.term() > applied.term()) {
+            proposals.takeLost(position.term()).reversed().forEach(waitingProposals::addFirst);
+        }
+        applied = position;
     }
 
     private void applyConfChange(ConfChange change) {
@@ -547,15 +559,12 @@ public final class RaftLoop implements EventLoop {
             return;
         }
         try {
-            raft.propose(entries);
+            long term = raft.proposeInCurrentTerm(entries);
+            batch.forEach(proposal -> retries.onSubmitted(proposal, term, !view.isLeader));
         } catch (ProposalDroppedException e) {
             // Nothing was appended, so retry at the next tick.
             batch.reversed().forEach(waitingProposals::addFirst);
             proposalsPaused = true;
-            return;
-        }
-        for (PendingProposal proposal : batch) {
-            if (proposal.idempotent()) retries.onSubmitted(proposal, view.term, !view.isLeader);
         }
     }
 
@@ -634,10 +643,7 @@ public final class RaftLoop implements EventLoop {
             metrics.leaderChanges.increment();
             heartbeatDetector.reset();
             proposalsPaused = false;
-            if (lastLeader != 0 && lastLeader != softState.leader()) {
-                reads.onLeaderChanged();
-            }
-            lastLeader = softState.leader();
+            readIndexNeedsResend = true;
             forwardedProposals.retry(this::step);
             transfers.removeIf(transfer -> transfer.completeIfLeader(softState.leader()));
             leaderChangedAt = OptionalLong.of(nanoTime.getAsLong());
@@ -661,10 +667,11 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void onSnapshotInstalled(LogPosition position) {
+        proposals.onSnapshotInstalled(position.term());
         if (!snapshotApplier.resetLog(position)) {
             return;
         }
-        applied = position;
+        setApplied(position);
         view = new View(view.leader, view.isLeader, view.term, view.commit, raft.status().conf());
         reads.onApplied(position.index());
         callbacks.onMembershipChanged();

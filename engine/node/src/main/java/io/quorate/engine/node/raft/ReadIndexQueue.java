@@ -90,7 +90,7 @@ public final class ReadIndexQueue {
         inFlightReads = List.of();
         if (round.index <= appliedIndex) {
             round.complete();
-        } else {
+        } else if (round.completeConfirmations()) {
             metrics.slowReadIndexes.increment();
             confirmedRounds.add(round);
         }
@@ -120,15 +120,6 @@ public final class ReadIndexQueue {
             round.waiters = failExpired(round.waiters, now);
         }
         confirmedRounds.removeIf(round -> round.waiters.isEmpty());
-    }
-
-    /**
-     * Fails the round in flight with LEADER_CHANGED, because the new leader never received its
-     * request.
-     */
-    void onLeaderChanged() {
-        fail(inFlightReads, EtcdError.LEADER_CHANGED);
-        inFlightReads = List.of();
     }
 
     /** Fails all reads with STOPPED. */
@@ -184,7 +175,7 @@ public final class ReadIndexQueue {
      * @param barrier completes when a local read is linearizable
      * @param deadline the monotonic time at which it fails with TIMEOUT
      * @param applyTimeoutNanos the time allowed for applying the confirmed index, after which it
-     *     fails with TIMEOUT_WAIT_APPLIED
+     *     fails with TIMEOUT_WAIT_APPLIED; 0 to complete as soon as the index is confirmed
      */
     public record Waiter(CompletableFuture<Void> barrier, long deadline, long applyTimeoutNanos) {
         private boolean isExpired(long now) {
@@ -201,6 +192,17 @@ public final class ReadIndexQueue {
             this.index = index;
             this.confirmedAt = confirmedAt;
             this.waiters = waiters;
+        }
+
+        /** Completes the waiters that need no applied state, and returns whether others remain. */
+        private boolean completeConfirmations() {
+            List<Waiter> reads = new ArrayList<>(waiters.size());
+            for (Waiter waiter : waiters) {
+                if (waiter.applyTimeoutNanos == 0) waiter.barrier.complete(null);
+                else reads.add(waiter);
+            }
+            waiters = reads;
+            return !reads.isEmpty();
         }
 
         private void complete() {

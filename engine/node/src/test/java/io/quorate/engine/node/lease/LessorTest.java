@@ -36,11 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 class LessorTest {
     private static final Lessor.Timing TIMING =
-            new Lessor.Timing(
-                    Duration.ofMillis(100).toNanos(),
-                    Duration.ofSeconds(1).toNanos(),
-                    Duration.ofSeconds(7).toNanos(),
-                    0);
+            new Lessor.Timing(Duration.ofSeconds(1).toNanos(), Duration.ofSeconds(7).toNanos(), 0);
 
     /** Starts just before the monotonic clock wraps around. */
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1);
@@ -80,6 +76,25 @@ class LessorTest {
         memberA.lessor.stop();
         memberA.quorumConfirmation.complete(null);
         assertEquals(EtcdError.STOPPED, errorOf(renewal));
+    }
+
+    @Test
+    @Tag("T13")
+    void deposedLeaderAcknowledgesRenewalsOnlyWhileItsConfirmationIsRecent() {
+        elect(memberA);
+        grant(7, 10);
+        assertEquals(10, await(memberA.lessor.renew(7)));
+        elect(memberB);
+        advanceClock(Duration.ofMillis(500));
+        assertEquals(10, await(memberA.lessor.renew(7)));
+        assertEquals(
+                Optional.of(new LeaseTimeToLive(7, 10, 10)), await(memberB.lessor.timeToLive(7)));
+        advanceClock(Duration.ofMillis(1));
+        CompletableFuture<Long> renewal = memberA.lessor.renew(7);
+        assertFalse(renewal.isDone());
+        memberA.lessor.demote();
+        memberA.quorumConfirmation.complete(null);
+        assertFalse(renewal.isDone(), "the quorum has confirmed another leader");
     }
 
     @Test
@@ -246,6 +261,11 @@ class LessorTest {
             return leader == this && !lagging
                     ? CompletableFuture.completedFuture(null)
                     : quorumConfirmation;
+        }
+
+        @Override
+        public CompletableFuture<Void> confirmLeader() {
+            return leader == this ? CompletableFuture.completedFuture(null) : quorumConfirmation;
         }
 
         Proposal takeRejectedProposal() throws InterruptedException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.TestMember;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
@@ -13,6 +14,7 @@ import io.quorate.engine.state.model.EtcdError;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 class PendingProposalsTest {
@@ -64,6 +66,41 @@ class PendingProposalsTest {
         pendingProposals.expireTermsBefore(5);
         assertTrue(revokeProposal.future().isCompletedExceptionally());
         assertTrue(pendingProposals.isPending(proposalWithoutTerm));
+    }
+
+    @Test
+    void proposalIsLostOnceALaterTermIsApplied() {
+        PendingProposal proposal = submit(1, 4);
+        proposals.add(compactionProposal(2, Long.MAX_VALUE));
+        assertEquals(List.of(), proposals.takeLost(4));
+        assertEquals(List.of(proposal), proposals.takeLost(5));
+        assertEquals(List.of(), proposals.takeLost(6), "it has not been submitted again yet");
+    }
+
+    /** A proposal that exceeds the quota, for example, completes some time after it is applied. */
+    @Test
+    void appliedProposalIsNotLostWhileItIsPending() {
+        PendingProposal proposal = submit(1, 4);
+        assertEquals(proposal, proposals.find(1, proposal.data()));
+        assertEquals(List.of(), proposals.takeLost(5));
+        assertFalse(proposal.future().isDone());
+    }
+
+    @Test
+    void proposalThatMayBeInASnapshotFailsInsteadOfBeingResubmitted() {
+        PendingProposal concealedProposal = submit(1, 4);
+        PendingProposal laterProposal = submit(2, 5);
+        proposals.onSnapshotInstalled(4);
+        assertEquals(List.of(laterProposal), proposals.takeLost(6));
+        assertEquals(
+                EtcdError.TIMEOUT_LEADER_FAILURE, TestMember.errorOf(concealedProposal.future()));
+    }
+
+    private PendingProposal submit(long id, long term) {
+        PendingProposal proposal = compactionProposal(id, Long.MAX_VALUE);
+        proposals.add(proposal);
+        proposal.attempt().onSubmitted(term);
+        return proposal;
     }
 
     private static PendingProposal compactionProposal(long id, long deadline) {

@@ -157,7 +157,17 @@ public final class MessageFactory {
 
     /** Returns a PROP. It has no term, because any leader may accept it. */
     public static Message propose(long to, long from, List<Entry> entries) {
-        return create(MessageType.PROP, to, from, 0, 0, 0, entries, 0, null, false, 0, NO_CONTEXT);
+        return propose(to, from, 0, entries);
+    }
+
+    /**
+     * Returns a PROP.
+     *
+     * @param term the only term in which the entries may be appended, or 0 for any
+     */
+    public static Message propose(long to, long from, long term, List<Entry> entries) {
+        return create(
+                MessageType.PROP, to, from, term, 0, 0, entries, 0, null, false, 0, NO_CONTEXT);
     }
 
     /**

@@ -221,6 +221,11 @@ final class FallbackTransport implements Transport {
         public void onSnapshot(long from, byte[] header, InputStream body) throws IOException {
             handler.onSnapshot(from, header, body);
         }
+
+        @Override
+        public void onPeerDown(long memberId) {
+            handler.onPeerDown(memberId);
+        }
     }
 
     private final class PreferredHandler extends ForwardingHandler {

@@ -31,6 +31,7 @@ final class TestPeer implements AutoCloseable {
     final BlockingQueue<ReceivedPayload> messages = new LinkedBlockingQueue<>();
     final BlockingQueue<ReceivedPayload> snapshots = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> unreachableIds = new LinkedBlockingQueue<>();
+    final BlockingQueue<Long> downIds = new LinkedBlockingQueue<>();
     final BlockingQueue<Rejection> rejections = new LinkedBlockingQueue<>();
     final BlockingQueue<IOException> snapshotFailures = new LinkedBlockingQueue<>();
     final Set<Long> removedIds = ConcurrentHashMap.newKeySet();
@@ -211,6 +212,11 @@ final class TestPeer implements AutoCloseable {
         @Override
         public void onUnreachable(long to) {
             unreachableIds.add(to);
+        }
+
+        @Override
+        public void onPeerDown(long memberId) {
+            downIds.add(memberId);
         }
 
         @Override

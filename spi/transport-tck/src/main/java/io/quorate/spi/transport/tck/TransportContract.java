@@ -103,6 +103,14 @@ public abstract class TransportContract {
         return true;
     }
 
+    /**
+     * Returns whether the transport calls {@link
+     * io.quorate.spi.transport.TransportHandler#onPeerDown}, which is optional.
+     */
+    protected boolean reportsPeerDown() {
+        return false;
+    }
+
     @AfterEach
     final void closeAll() throws Exception {
         for (AutoCloseable closeable : resources.reversed()) closeable.close();
@@ -207,6 +215,54 @@ public abstract class TransportContract {
         link.up();
         sendUntilDelivered(a, b, encode(2));
         assertTrue(a.transport.connectedSince(2).isPresent());
+    }
+
+    @Test
+    void stoppedPeerIsReportedDown() throws Exception {
+        assumeTrue(reportsPeerDown());
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        a.transport.putPeer(b.asPeer());
+        b.transport.putPeer(a.asPeer());
+        exchangeMessages(a, b);
+        b.close();
+        assertEquals(2, awaitNext(a.downIds));
+    }
+
+    @Test
+    void peerThatAcceptsConnectionsIsNotReportedDown() throws Exception {
+        assumeTrue(reportsPeerDown());
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink linkToA = openLink(a);
+        FaultyLink linkToB = openLink(b);
+        a.transport.putPeer(b.asPeerAt(linkToB.address()));
+        b.transport.putPeer(a.asPeerAt(linkToA.address()));
+        for (int i = 0; i < 3; i++) {
+            exchangeMessages(a, b);
+            linkToA.dropConnections();
+            linkToB.dropConnections();
+        }
+        exchangeMessages(a, b);
+        assertNull(a.downIds.poll());
+        assertNull(b.downIds.poll());
+    }
+
+    @Test
+    void peerWhoseMessagesArriveIsNotReportedDown() throws Exception {
+        assumeTrue(reportsPeerDown());
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        FaultyLink linkToB = openLink(b);
+        a.transport.putPeer(b.asPeerAt(linkToB.address()));
+        b.transport.putPeer(a.asPeer());
+        exchangeMessages(a, b);
+        while (b.roundTrips.get() == 0) exchangeMessages(a, b); // Until b has dialed a.
+        linkToB.close();
+        a.unreachableIds.clear();
+        for (int i = 0; i < 3; i++) assertEquals(2, awaitNext(a.unreachableIds));
+        sendUntilDelivered(b, a, encode(1));
+        assertNull(a.downIds.poll());
     }
 
     @Test
@@ -820,6 +876,13 @@ public abstract class TransportContract {
             }
         }
         throw new AssertionError("the message did not arrive; rejections: " + from.rejections);
+    }
+
+    /** Waits until new messages have arrived in both directions. */
+    private static void exchangeMessages(TestPeer a, TestPeer b) throws InterruptedException {
+        byte[] message = encode(System.nanoTime());
+        sendUntilDelivered(a, b, message);
+        sendUntilDelivered(b, a, message);
     }
 
     private static void drainReceivedNumbers(TestPeer peer, Set<Long> receivedNumbers) {

@@ -9,6 +9,7 @@ import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.transport.common.GuardedHandler;
 import io.quorate.transport.common.InboundSockets;
+import io.quorate.transport.common.PeerDownDetector;
 import io.quorate.transport.common.PeerListeners;
 import io.quorate.transport.common.ReceiveLimit;
 import io.quorate.transport.common.SocketDeadlines;
@@ -44,6 +45,7 @@ public final class FramedTransport implements Transport {
     private final Set<OutboundSnapshot> snapshots = ConcurrentHashMap.newKeySet();
     private final Set<InboundConnection> inboundConnections = ConcurrentHashMap.newKeySet();
     private final GuardedHandler guardedHandler;
+    private final PeerDownDetector downDetector;
     private volatile boolean closed;
 
     private FramedTransport(
@@ -57,6 +59,7 @@ public final class FramedTransport implements Transport {
         this.settings = settings;
         this.guardedHandler = new GuardedHandler(handler);
         this.handler = guardedHandler;
+        this.downDetector = new PeerDownDetector(guardedHandler, settings);
         this.listeners = listeners;
         this.inboundSockets = new InboundSockets(settings.maxIncoming());
         this.receiveLimit = settings.receiveLimit(env);
@@ -87,7 +90,7 @@ public final class FramedTransport implements Transport {
         PeerListeners listeners = new PeerListeners(env, settings);
         FramedTransport transport =
                 new FramedTransport(env, settings, handler, pipeFactory, listeners);
-        listeners.accept(transport::serve);
+        listeners.accept((socket, secure) -> transport.serve(socket, secure, true));
         return transport;
     }
 
@@ -95,10 +98,10 @@ public final class FramedTransport implements Transport {
      * Accepts a connection that did not come from a listen address; see {@link PipeFactory#socket}.
      */
     public void accept(Socket socket) {
-        serve(socket, false);
+        serve(socket, false, false);
     }
 
-    private void serve(Socket socket, boolean secure) {
+    private void serve(Socket socket, boolean secure, boolean fromListener) {
         InboundConnection connection =
                 new InboundConnection(
                         socket,
@@ -118,7 +121,20 @@ public final class FramedTransport implements Transport {
                     } finally {
                         inboundConnections.remove(connection);
                     }
+                    if (fromListener) probeIfLastConnection(connection);
                 });
+    }
+
+    /** Checks whether a peer is down if its messages can no longer arrive. */
+    private void probeIfLastConnection(InboundConnection closedConnection) {
+        long peerId = closedConnection.peerId();
+        PeerLink link = links.get(peerId);
+        if (link != null
+                && closedConnection.carriesMessagesFrom(peerId)
+                && inboundConnections.stream()
+                        .noneMatch(open -> open.carriesMessagesFrom(peerId))) {
+            downDetector.onConnectionClosed(link.peer());
+        }
     }
 
     @Override

@@ -49,6 +49,7 @@ final class InboundConnection implements AutoCloseable {
     private final PipeFactory pipeFactory;
     private final ReceiveLimit receiveLimit;
     private volatile long peerId;
+    private volatile boolean carriesMessages;
 
     InboundConnection(
             Socket rawSocket,
@@ -72,6 +73,11 @@ final class InboundConnection implements AutoCloseable {
     /** Returns the peer's member ID, or 0 until the handshake has succeeded. */
     long peerId() {
         return peerId;
+    }
+
+    /** Returns whether this is the connection on which a peer sends its messages. */
+    boolean carriesMessagesFrom(long memberId) {
+        return carriesMessages && peerId == memberId;
     }
 
     @Override
@@ -213,6 +219,7 @@ final class InboundConnection implements AutoCloseable {
             return Optional.empty();
         }
         peerId = handshake.from().memberId();
+        carriesMessages = handshake.type() == Handshake.ConnectionType.MESSAGES;
         codec.write(FrameCodec.Kind.WELCOME, env.version());
         codec.flush();
         return Optional.of(handshake);

@@ -1,5 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.command.Command;
@@ -140,8 +142,10 @@ final class LeaseWorkload {
             lease.revoked = true;
             onSuccess(node.propose(new Command.LeaseRevoke(lease.id)), () -> {});
         } else if (roll < 8) {
+            // A member that regards itself as the leader may have been deposed.
             Machine leader = cluster.leader();
-            Node target = leader == null ? node : leader.incarnation().node();
+            boolean usesNode = leader == null || node.leader() == node.memberId();
+            Node target = usesNode ? node : requireNonNull(leader).incarnation().node();
             long requestTime = cluster.scheduler().now();
             long clockJumps = cluster.totalClockJumpNanos();
             target.renewLease(lease.id)

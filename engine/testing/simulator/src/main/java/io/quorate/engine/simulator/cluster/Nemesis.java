@@ -53,7 +53,9 @@ public final class Nemesis {
         REMOVE_MEMBER(4),
         CHANGE_MANY(4),
         COMPACT(4),
-        CHANGE_PROTOCOL(0);
+        CHANGE_PROTOCOL(0),
+        REJECT_LEADER(8),
+        FALSE_DOWN_REPORTS(8);
 
         private final int weight;
 
@@ -177,6 +179,16 @@ public final class Nemesis {
             }
             case COMPACT -> compact(victim);
             case CHANGE_PROTOCOL -> changeRequestedProtocol(victim, leader);
+            case REJECT_LEADER -> {
+                isolate(leader);
+                cluster.network().reportDown(leader.id());
+            }
+            case FALSE_DOWN_REPORTS -> {
+                for (Machine observer : runningMachines) {
+                    if (random.nextInt(4) > 0)
+                        cluster.network().reportDown(observer.id(), leader.id());
+                }
+            }
         }
     }
 
@@ -226,9 +238,10 @@ public final class Nemesis {
         }
     }
 
-    /** Crashes a member and starts it again later. */
+    /** Crashes a member and starts it again later. Half of the crashes are silent. */
     void crash(Machine machine) {
         machine.crash();
+        if (random.nextBoolean()) cluster.network().reportDown(machine.id());
         cluster.scheduler().schedule(randomDurationNanos(), new Restart(machine));
     }
 

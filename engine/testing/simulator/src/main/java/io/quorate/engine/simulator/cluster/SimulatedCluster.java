@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /** A simulated cluster with its workloads, faults and invariant checks. */
@@ -67,11 +68,28 @@ public final class SimulatedCluster {
      * @param storageFactory creates the stable storage for each machine's log
      */
     SimulatedCluster(Scenario scenario, long seed, StableStorage.Factory storageFactory) {
+        this(random -> SimulationSettings.generate(scenario, random), seed, storageFactory);
+    }
+
+    /** Creates a cluster of the given size for scripted faults. */
+    SimulatedCluster(int members, long seed) {
+        this(
+                random ->
+                        SimulationSettings.generate(Scenario.GENERAL, random)
+                                .withReliableNetwork(members),
+                seed,
+                (machine, random) -> new MemoryStableStorage(random));
+    }
+
+    private SimulatedCluster(
+            Function<RandomGenerator, SimulationSettings> settingsGenerator,
+            long seed,
+            StableStorage.Factory storageFactory) {
         this.seed = seed;
         this.storageFactory = storageFactory;
         this.random = new SplittableRandom(seed);
         this.scheduler = new EventScheduler(trace);
-        this.settings = SimulationSettings.generate(scenario, random);
+        this.settings = settingsGenerator.apply(random);
         this.crashInjector = new CrashInjector(this, seed);
         this.network = new SimulatedNetwork(this);
         this.registerWorkload = new RegisterWorkload(this);

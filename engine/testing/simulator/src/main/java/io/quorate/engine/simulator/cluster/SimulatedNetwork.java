@@ -37,6 +37,7 @@ final class SimulatedNetwork {
     private final SimulatedCluster cluster;
     private final Map<Long, Endpoint> endpoints = new HashMap<>();
     private final Set<Link> cutLinks = new HashSet<>();
+    private final Set<Link> rejectingLinks = new HashSet<>();
     private long lastPartitionChangeTime;
     private boolean faultsStopped;
     private Predicate<Message> dropFilter = message -> false;
@@ -60,6 +61,36 @@ final class SimulatedNetwork {
         lastPartitionChangeTime = cluster.scheduler().now();
     }
 
+    /**
+     * Cuts the link in one direction like a firewall that resets and refuses connections. Once both
+     * directions do so, each member is told that the other is down.
+     */
+    void reject(long from, long to) {
+        cut(from, to);
+        if (rejectingLinks.add(new Link(from, to)) && rejectingLinks.contains(new Link(to, from))) {
+            reportDown(from, to);
+            reportDown(to, from);
+        }
+    }
+
+    /** Tells all other members, each after its own delay, that a member is down. */
+    void reportDown(long memberId) {
+        for (Machine machine : cluster.machines()) {
+            if (machine.id() != memberId) reportDown(machine.id(), memberId);
+        }
+    }
+
+    /** Tells one member that another is down, whether or not that is true. */
+    void reportDown(long observerId, long memberId) {
+        Endpoint observer = endpoints.get(observerId);
+        if (observer != null) {
+            // The closed connection, the connection attempt and its refusal each take one trip.
+            long delayNanos = randomLatency() + randomLatency() + randomLatency();
+            cluster.scheduler()
+                    .schedule(delayNanos, observer.incarnation(), new PeerDown(observer, memberId));
+        }
+    }
+
     /** Drops the matching messages from now on, while their links appear connected. */
     void setDropFilter(Predicate<Message> filter) {
         dropFilter = filter;
@@ -67,6 +98,7 @@ final class SimulatedNetwork {
 
     void heal() {
         cutLinks.clear();
+        rejectingLinks.clear();
         lastPartitionChangeTime = cluster.scheduler().now();
     }
 
@@ -282,6 +314,18 @@ final class SimulatedNetwork {
         @Override
         public String toString() {
             return "%s: %x is unreachable".formatted(from, to);
+        }
+    }
+
+    private record PeerDown(Endpoint observer, long memberId) implements EventScheduler.Action {
+        @Override
+        public void run() {
+            observer.handler.onPeerDown(memberId);
+        }
+
+        @Override
+        public String toString() {
+            return "%s: %x appears to be down".formatted(observer, memberId);
         }
     }
 

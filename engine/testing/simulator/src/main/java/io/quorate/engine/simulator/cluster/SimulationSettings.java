@@ -70,7 +70,7 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.CHANGE_PROTOCOL, 200);
                 yield generalSettings;
             }
-            case RELIABLE -> generalSettings.withReliableNetwork();
+            case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
     }
 
@@ -111,11 +111,12 @@ public record SimulationSettings(
                 1 << random.nextInt(7));
     }
 
-    private SimulationSettings withReliableNetwork() {
+    /** Returns settings for scripted faults: no message is lost, and no snapshot is needed. */
+    SimulationSettings withReliableNetwork(int members) {
         return new SimulationSettings(
-                initialCluster(3),
+                initialCluster(members),
                 snapshotCount,
-                catchUpEntries,
+                Integer.MAX_VALUE,
                 true,
                 strictReconfigCheck,
                 clients,

@@ -1,0 +1,260 @@
+package io.quorate.engine.simulator.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.Node;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/**
+ * Tests early elections (ADR 36) under scripted faults. All times are simulated. {@code
+ * -Dsimulator.failoverSeeds=N} runs the seeds 1 to N.
+ */
+class FailoverTest {
+    private static final int SEEDS = Integer.getInteger("simulator.failoverSeeds", 10);
+    private static final long MILLI = 1_000_000;
+
+    // Keep a strong reference, or the logger and its level could be garbage-collected.
+    private static final Logger LOGGER = Logger.getLogger("io.quorate");
+
+    private SimulatedCluster cluster;
+    private long seed;
+    private Machine leader;
+    private List<Machine> followers;
+
+    /** Faults that come and go, and never cut a majority off from the leader in both directions. */
+    private enum LinkFault {
+        /** The links between the leader and a minority are rejected in both directions. */
+        MINORITY_FLAPS,
+        /** The same in one direction, with a transport that nevertheless reports the leader. */
+        MINORITY_ONE_WAY,
+        /** The links between the followers are rejected in both directions. */
+        BETWEEN_FOLLOWERS
+    }
+
+    @BeforeAll
+    static void disableLogging() {
+        LOGGER.setLevel(Level.OFF);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void requestsInFlightSucceedOnceAndSoonAfterTheLeaderExits(int members) {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(members);
+            long term = node(leader).term();
+            long revision = node(leader).state().revision();
+            List<CompletableFuture<?>> requests = new ArrayList<>();
+            // The crash finds the requests at all stages, and the followers with different logs.
+            for (int round = 0; round < 10; round++) {
+                for (Machine follower : followers) {
+                    requests.add(put(follower));
+                    requests.add(node(follower).readBarrier());
+                }
+                run(1);
+            }
+            leader.crash();
+            cluster.network().reportDown(leader.id());
+            followers.forEach(follower -> requests.add(put(follower)));
+            await(250, () -> requests.stream().allMatch(CompletableFuture::isDone));
+            requests.forEach(CompletableFuture::join);
+            run(3_000);
+            for (Machine follower : followers) {
+                assertEquals(term + 1, node(follower).term(), "seed " + seed);
+                assertEquals(
+                        revision + 11L * followers.size(),
+                        node(follower).state().revision(),
+                        "seed " + seed);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void silentFailureTakesTheElectionTimeout(int members) {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(members);
+            leader.crash();
+            CompletableFuture<?> write = put(followers.getFirst());
+            run(700);
+            assertFalse(write.isDone(), "seed " + seed);
+            await(6_000, write::isDone);
+            write.join();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void linkFaultsCauseNoMoreElectionsThanWithoutReports(LinkFault fault) {
+        long withReports = 0;
+        long withoutReports = 0;
+        for (seed = 1; seed <= SEEDS; seed++) {
+            withReports += countElections(fault, true);
+            withoutReports += countElections(fault, false);
+        }
+        String result =
+                "%s, seeds 1..%d: %d elections with reports, %d without"
+                        .formatted(fault, SEEDS, withReports, withoutReports);
+        System.out.println(result);
+        assertTrue(withReports <= withoutReports, result);
+    }
+
+    /** Injects a fault ten times, with the same timing for a seed, and returns the new terms. */
+    private long countElections(LinkFault fault, boolean reports) {
+        start(seed % 2 == 0 ? 3 : 5);
+        Random timing = new Random(seed);
+        long firstTerm = node(leader).term();
+        for (int flap = 0; flap < 10; flap++) {
+            inject(fault, reports, timing.nextBoolean());
+            run(10 + timing.nextInt(timing.nextBoolean() ? 300 : 2_500));
+            cluster.network().heal();
+            run(10 + timing.nextInt(500));
+            awaitLeader();
+        }
+        return node(leader).term() - firstTerm;
+    }
+
+    private void inject(LinkFault fault, boolean reports, boolean towardsLeader) {
+        List<Machine> minority = followers.subList(0, followers.size() / 2);
+        switch (fault) {
+            case MINORITY_FLAPS -> {
+                for (Machine follower : minority) {
+                    cut(leader, follower, reports);
+                    cut(follower, leader, reports);
+                }
+            }
+            case MINORITY_ONE_WAY -> {
+                for (Machine follower : minority) {
+                    if (towardsLeader) cut(follower, leader, reports);
+                    else cut(leader, follower, reports);
+                    if (reports) cluster.network().reportDown(follower.id(), leader.id());
+                }
+            }
+            case BETWEEN_FOLLOWERS -> {
+                for (Machine from : followers) {
+                    for (Machine to : followers) if (from != to) cut(from, to, reports);
+                }
+            }
+        }
+    }
+
+    /** The followers cannot tell this fault from an exit, but it is then no longer the leader's. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void hostThatFlapsForAllPeersLosesLeadershipOnce(int members) {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(members);
+            long term = node(leader).term();
+            for (int flap = 0; flap < 10; flap++) {
+                rejectLeader();
+                run(300);
+                cluster.network().heal();
+                run(300);
+            }
+            assertEquals(term + 1, node(leader).term(), "seed " + seed);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void renewalsByALeaderBehindAFirewallAreHonored(int members) {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(members);
+            long ttlSeconds = node(leader).minLeaseTtl();
+            CompletableFuture<?> grant = node(leader).grantLease(7, ttlSeconds);
+            leader.incarnation().scheduleReadyLoops();
+            await(1_000, grant::isDone);
+            // Varies the time of the fault relative to the leader's quorum checks.
+            run(new Random(seed).nextInt(1_000));
+            long lastRenewal = 0;
+            for (int round = 0; node(leader).leader() == leader.id(); round++) {
+                if (round == 5) rejectLeader();
+                long requestTime = cluster.scheduler().now();
+                CompletableFuture<Long> renewal = node(leader).renewLease(7);
+                leader.incarnation().scheduleReadyLoops();
+                run(50);
+                if (renewal.getNow(0L) > 0) lastRenewal = requestTime;
+            }
+            assertTrue(lastRenewal > 0, "seed " + seed);
+            await(10_000, () -> node(followers.getFirst()).state().lease(7).isEmpty());
+            long lifetimeMillis = (cluster.scheduler().now() - lastRenewal) / MILLI;
+            assertTrue(
+                    lifetimeMillis >= ttlSeconds * 1_000,
+                    "seed %d: expired %d ms after the last renewal"
+                            .formatted(seed, lifetimeMillis));
+        }
+    }
+
+    private void rejectLeader() {
+        for (Machine follower : followers) {
+            cut(leader, follower, true);
+            cut(follower, leader, true);
+        }
+    }
+
+    private void cut(Machine from, Machine to, boolean rejects) {
+        if (rejects) cluster.network().reject(from.id(), to.id());
+        else cluster.network().cut(from.id(), to.id());
+    }
+
+    private void start(int members) {
+        cluster = new SimulatedCluster(members, seed);
+        cluster.machines().forEach(Machine::start);
+        await(
+                30_000,
+                () ->
+                        cluster.machines().stream()
+                                .allMatch(machine -> node(machine).ready().isDone()));
+        run(2_000);
+        awaitLeader();
+    }
+
+    private void awaitLeader() {
+        await(30_000, () -> cluster.leader() != null);
+        leader = cluster.leader();
+        followers = cluster.machines().stream().filter(machine -> machine != leader).toList();
+    }
+
+    private static Node node(Machine machine) {
+        return machine.incarnation().node();
+    }
+
+    private static CompletableFuture<?> put(Machine machine) {
+        var result =
+                node(machine)
+                        .propose(
+                                RegisterWorkload.putCommand(
+                                        RegisterWorkload.bytes("key"), "value"));
+        machine.incarnation().scheduleReadyLoops();
+        return result;
+    }
+
+    private void run(long millis) {
+        var elapsed = new CompletableFuture<Void>();
+        cluster.scheduler().schedule(millis * MILLI, () -> elapsed.complete(null));
+        await(millis, elapsed::isDone);
+    }
+
+    private void await(long timeoutMillis, BooleanSupplier condition) {
+        long deadline = cluster.scheduler().now() + timeoutMillis * MILLI;
+        while (!condition.getAsBoolean()) {
+            assertTrue(
+                    cluster.scheduler().now() <= deadline,
+                    () -> "seed %d: not within %d ms".formatted(seed, timeoutMillis));
+            cluster.step();
+        }
+    }
+}
