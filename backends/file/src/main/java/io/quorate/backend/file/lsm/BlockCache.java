@@ -6,14 +6,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A size-bounded cache of SSTable data blocks and overflow blocks. Thread-safe.
+ * A size-bounded cache of SSTable data blocks. Thread-safe.
  *
  * <p>It uses the scan-resistant 2Q policy (Johnson and Shasha, 1994): a new block enters a small
  * probation queue, and is admitted to the main LRU queue only if it is read again after leaving
  * probation. MVCC compaction and snapshots read every block. Caching those blocks would evict the
  * working set, and they would live just long enough for the garbage collector to copy them, which
- * lengthens GC pauses. A snapshot reads the data twice, so a state store that fits in the cache
- * does end up cached.
+ * lengthens GC pauses.
  */
 final class BlockCache {
     private static final int MAX_SHARD_COUNT = 16;

@@ -59,7 +59,15 @@ final class DataBlock {
 
     /** Reads the overflow blocks that a data block refers to. */
     interface OverflowReader {
-        byte[] read(long offset, int length);
+        /**
+         * Returns a new array for a large value, in which all but the prefix and the suffix are
+         * filled in from a verified overflow block.
+         *
+         * @param offset the file offset of the overflow block
+         * @param length the length of the overflow block
+         * @param start the position of the value's remainder in the block
+         */
+        byte[] read(long offset, int length, int start, int valueLength);
     }
 
     /** Wraps bytes that have passed {@link #hasValidChecksum} and {@link #isWellFormed}. */
@@ -73,7 +81,11 @@ final class DataBlock {
     }
 
     static int getInt32(byte[] bytes, int position) {
-        return (int) INT.get(bytes, position);
+        // Unlike a VarHandle, this is also fast before C2 has compiled and inlined it.
+        return bytes[position] << 24
+                | (bytes[position + 1] & 0xff) << 16
+                | (bytes[position + 2] & 0xff) << 8
+                | (bytes[position + 3] & 0xff);
     }
 
     static void putInt32(byte[] bytes, int position, int value) {
@@ -85,6 +97,10 @@ final class DataBlock {
     }
 
     static int crc(byte[] bytes, int length, long tableId, long offset) {
+        return crc(bytes, 0, length, tableId, offset);
+    }
+
+    private static int crc(byte[] bytes, int start, int length, long tableId, long offset) {
         CRC32C crc = new CRC32C();
         byte[] location = new byte[16];
         for (int i = 0; i < 8; i++) {
@@ -92,7 +108,7 @@ final class DataBlock {
             location[8 + i] = (byte) (offset >>> 56 - 8 * i);
         }
         crc.update(location, 0, 16);
-        crc.update(bytes, 0, length);
+        crc.update(bytes, start, length);
         return (int) crc.getValue();
     }
 
@@ -101,8 +117,14 @@ final class DataBlock {
      * offset.
      */
     static boolean hasValidChecksum(byte[] bytes, long tableId, long offset) {
-        int length = bytes.length - 4;
-        return crc(bytes, length, tableId, offset) == getInt32(bytes, length);
+        return hasValidChecksum(bytes, 0, bytes.length, tableId, offset);
+    }
+
+    /** Like {@link #hasValidChecksum(byte[], long, long)}, for a block within a larger array. */
+    static boolean hasValidChecksum(
+            byte[] bytes, int start, int length, long tableId, long offset) {
+        return crc(bytes, start, length - 4, tableId, offset)
+                == getInt32(bytes, start + length - 4);
     }
 
     /**
@@ -145,9 +167,7 @@ final class DataBlock {
                 || overflowLength < 0) {
             return false;
         }
-        return overflowOffset + overflowLength
-                <= getInt32(
-                        bytes, overflowHandlesOffset + OVERFLOW_HANDLE_BYTES * overflowIndex + 8);
+        return overflowOffset + overflowLength <= overflowLength(overflowIndex);
     }
 
     int entryCount() {
@@ -183,17 +203,15 @@ final class DataBlock {
     private byte[] readLargeValue(int start, int length, OverflowReader overflowReader) {
         int suffixOffset = start + PREFIX_BYTES;
         int referenceOffset = suffixOffset + SUFFIX_BYTES;
-        byte[] overflow = readOverflow(getInt32(bytes, referenceOffset), overflowReader);
-        byte[] value = new byte[length];
-        int suffixStart = length - SUFFIX_BYTES;
+        int overflowIndex = getInt32(bytes, referenceOffset);
+        byte[] value =
+                overflowReader.read(
+                        overflowOffset(overflowIndex),
+                        overflowLength(overflowIndex),
+                        getInt32(bytes, referenceOffset + 4),
+                        length);
         System.arraycopy(bytes, start, value, 0, PREFIX_BYTES);
-        System.arraycopy(
-                overflow,
-                getInt32(bytes, referenceOffset + 4),
-                value,
-                PREFIX_BYTES,
-                suffixStart - PREFIX_BYTES);
-        System.arraycopy(bytes, suffixOffset, value, suffixStart, SUFFIX_BYTES);
+        System.arraycopy(bytes, suffixOffset, value, length - SUFFIX_BYTES, SUFFIX_BYTES);
         return value;
     }
 
@@ -219,9 +237,14 @@ final class DataBlock {
         return overflowCount;
     }
 
-    byte[] readOverflow(int overflowIndex, OverflowReader overflowReader) {
+    long overflowOffset(int overflowIndex) {
         int position = overflowHandlesOffset + OVERFLOW_HANDLE_BYTES * overflowIndex;
-        return overflowReader.read((long) LONG.get(bytes, position), getInt32(bytes, position + 8));
+        return (long) getInt32(bytes, position) << 32
+                | Integer.toUnsignedLong(getInt32(bytes, position + 4));
+    }
+
+    int overflowLength(int overflowIndex) {
+        return getInt32(bytes, overflowHandlesOffset + OVERFLOW_HANDLE_BYTES * overflowIndex + 8);
     }
 
     /**

@@ -36,13 +36,11 @@ final class SsTable {
     /** Approximate heap usage of an index entry, excluding the bytes of its key. */
     private static final int INDEX_ENTRY_MEMORY_BYTES = 40;
 
-    /** An iterator does not retain a larger overflow block, because a merge has many iterators. */
-    private static final int MAX_RETAINED_OVERFLOW_BYTES = 16 << 10;
-
     private final Path path;
     private final long id;
     private final long bytes;
     private final FileIo.Channel channel;
+    private final BlockReader reader;
     private final BlockCache cache;
     private final KeyspaceIndex[] keyspaceIndexes = new KeyspaceIndex[256];
     private long entryCount;
@@ -60,6 +58,7 @@ final class SsTable {
         this.id = id;
         this.bytes = bytes;
         this.channel = channel;
+        this.reader = new BlockReader(channel, path, id, bytes);
         this.cache = cache;
     }
 
@@ -144,7 +143,7 @@ final class SsTable {
         if (blockIndex < 0) return null;
         DataBlock block = readBlock(keyspaceIndex, blockIndex, true);
         int entryIndex = block.search(key);
-        return entryIndex < 0 ? null : new Entry(block, entryIndex, this::readCached);
+        return entryIndex < 0 ? null : new Entry(block, entryIndex, reader);
     }
 
     /**
@@ -204,8 +203,9 @@ final class SsTable {
                 for (int overflowIndex = 0;
                         overflowIndex < block.overflowCount();
                         overflowIndex++) {
-                    block.readOverflow(
-                            overflowIndex, (offset, length) -> bytes(offset, length, false));
+                    reader.readBlock(
+                            block.overflowOffset(overflowIndex),
+                            block.overflowLength(overflowIndex));
                 }
                 for (int entryIndex = 0;
                         entryIndex < block.entryCount();
@@ -254,7 +254,7 @@ final class SsTable {
     private void readIndex() throws IOException {
         if (bytes < SsTableWriter.FOOTER_BYTES) throw corruptionError(path, "is too short");
         long footerOffset = bytes - SsTableWriter.FOOTER_BYTES;
-        byte[] footerBytes = read(footerOffset, SsTableWriter.FOOTER_BYTES);
+        byte[] footerBytes = reader.readUnverified(footerOffset, SsTableWriter.FOOTER_BYTES);
         ByteBuffer footer = ByteBuffer.wrap(footerBytes);
         long indexOffset = footer.getLong();
         int indexLength = footer.getInt();
@@ -266,7 +266,7 @@ final class SsTable {
         if (!valid || indexOffset + indexLength != footerOffset || indexLength < 4) {
             throw corruptionError(path, "has a corrupt footer");
         }
-        byte[] index = read(indexOffset, indexLength);
+        byte[] index = reader.readUnverified(indexOffset, indexLength);
         if (!DataBlock.hasValidChecksum(index, id, indexOffset)) {
             throw corruptionError(path, "has a corrupt index");
         }
@@ -314,59 +314,19 @@ final class SsTable {
     }
 
     private DataBlock readBlock(KeyspaceIndex keyspaceIndex, int blockIndex, boolean fillCache) {
-        return new DataBlock(
-                bytes(
-                        keyspaceIndex.offsets[blockIndex],
-                        keyspaceIndex.lengths[blockIndex],
-                        fillCache,
-                        true));
-    }
-
-    private byte[] readCached(long offset, int length) {
-        return bytes(offset, length, true);
-    }
-
-    private byte[] bytes(long offset, int length, boolean fillCache) {
-        return bytes(offset, length, fillCache, false);
-    }
-
-    /** Reads a data block or an overflow block and verifies its checksum. */
-    private byte[] bytes(long offset, int length, boolean fillCache, boolean isDataBlock) {
+        long offset = keyspaceIndex.offsets[blockIndex];
+        int length = keyspaceIndex.lengths[blockIndex];
         byte[] cached = fillCache ? cache.get(id, offset) : null;
-        if (cached != null && cached.length == length) return cached;
-        byte[] blockBytes;
-        try {
-            blockBytes = read(offset, length);
-        } catch (IOException e) {
-            throw StorageException.of("cannot read " + path, e);
-        }
-        if (!DataBlock.hasValidChecksum(blockBytes, id, offset)) {
-            throw corruptionError(path, "has a checksum mismatch at offset " + offset);
-        }
-        if (isDataBlock && !DataBlock.isWellFormed(blockBytes)) {
+        if (cached != null && cached.length == length) return new DataBlock(cached);
+        byte[] blockBytes = reader.readBlock(offset, length);
+        if (!DataBlock.isWellFormed(blockBytes)) {
             throw corruptionError(path, "has a malformed block at offset " + offset);
         }
         if (fillCache) cache.put(id, offset, blockBytes);
-        return blockBytes;
+        return new DataBlock(blockBytes);
     }
 
-    private byte[] read(long offset, int length) throws IOException {
-        if (offset < 0 || length < Integer.BYTES || offset > bytes - length) {
-            throw corruptionError(
-                    path, "has an invalid reference to " + length + " bytes at offset " + offset);
-        }
-        ByteBuffer target = ByteBuffer.allocate(length);
-        while (target.hasRemaining()) {
-            int count = channel.read(target, offset + target.position());
-            if (count < 0) {
-                throw corruptionError(
-                        path, "is truncated at offset " + (offset + target.position()));
-            }
-        }
-        return target.array();
-    }
-
-    private static StorageException.CorruptionException corruptionError(Path path, String problem) {
+    static StorageException.CorruptionException corruptionError(Path path, String problem) {
         return new StorageException.CorruptionException(
                 path + " " + problem + "; restore this member from its peers or from a backup",
                 null);
@@ -381,9 +341,7 @@ final class SsTable {
         private @Nullable DataBlock block;
         private int entryIndex;
         private byte @Nullable [] key;
-        // The last overflow block read, which adjacent entries share.
-        private byte @Nullable [] overflow;
-        private long overflowOffset = -1;
+        private final BlockReader.ReadAhead overflowReader = reader.readAhead();
 
         TableIterator(
                 KeyspaceIndex keyspaceIndex,
@@ -431,6 +389,7 @@ final class SsTable {
         private boolean finish() {
             block = null;
             key = null;
+            overflowReader.release();
             return false;
         }
 
@@ -443,16 +402,7 @@ final class SsTable {
         @Override
         @SuppressWarnings("NullAway") // non-null while the iterator is positioned
         public byte[] value() {
-            return block.value(entryIndex, this::readOverflow);
-        }
-
-        private byte[] readOverflow(long offset, int length) {
-            if (length > MAX_RETAINED_OVERFLOW_BYTES) return bytes(offset, length, fillCache);
-            if (overflow == null || offset != overflowOffset || length != overflow.length) {
-                overflow = bytes(offset, length, fillCache);
-                overflowOffset = offset;
-            }
-            return overflow;
+            return block.value(entryIndex, overflowReader);
         }
 
         @Override

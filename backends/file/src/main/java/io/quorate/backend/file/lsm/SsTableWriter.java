@@ -88,7 +88,7 @@ final class SsTableWriter {
         this.indexStepBytes = indexStepBytes;
         this.blockBytes = blockBytes;
         this.sink = sink;
-        overflowTargetBytes = blockBytes / 4;
+        overflowTargetBytes = blockBytes / 16;
         block = new byte[blockBytes * 2];
         overflow = new byte[blockBytes];
     }

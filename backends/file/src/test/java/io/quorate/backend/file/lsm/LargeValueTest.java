@@ -1,5 +1,6 @@
 package io.quorate.backend.file.lsm;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,14 +22,18 @@ import io.quorate.spi.storage.tck.TestStorageEnv;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Tests the storage of large values in overflow blocks, which lets a starting member scan its keys
@@ -41,6 +46,7 @@ class LargeValueTest {
 
     @TempDir Path directory;
     private final AtomicLong bytesRead = new AtomicLong();
+    private final AtomicLong readCount = new AtomicLong();
     private final AtomicBoolean failReads = new AtomicBoolean();
 
     private static byte[] key(int number) {
@@ -54,12 +60,16 @@ class LargeValueTest {
     }
 
     private StateStore open() {
+        return open("0B");
+    }
+
+    private StateStore open(String cacheBytes) {
         return new FileStorageProvider()
                 .openState(
                         TestStorageEnv.forDirectory(directory)
-                                .with("cache-bytes", "0B")
+                                .with("cache-bytes", cacheBytes)
                                 .withFileIo(
-                                        new CountingFileIo(new NioFileIo(), bytesRead, failReads)));
+                                        new CountingFileIo(new NioFileIo(), bytesRead, readCount, failReads)));
     }
 
     private void installSnapshot(StateStore store) {
@@ -105,6 +115,79 @@ class LargeValueTest {
     }
 
     @Test
+    void scanReadsAhead() {
+        try (StateStore store = open()) {
+            installSnapshot(store);
+            try (ReadView view = store.view();
+                    Cursor cursor = view.cursor(KEYS, null, null, false)) {
+                readCount.set(0);
+                bytesRead.set(0);
+                for (int number = 0; cursor.next(); number++) {
+                    assertArrayEquals(value(number), cursor.value());
+                }
+                assertTrue(readCount.get() < RECORD_COUNT / 8, readCount + " reads");
+                assertTrue(bytesRead.get() < 1.2 * RECORD_COUNT * VALUE_BYTES, bytesRead + " bytes");
+            }
+        }
+    }
+
+    @Test
+    void randomReadsDoNotEvictDataBlocks() {
+        try (StateStore store = open("1MiB")) {
+            installSnapshot(store);
+            try (ReadView view = store.view()) {
+                for (int pass = 0; pass < 2; pass++) {
+                    readCount.set(0);
+                    bytesRead.set(0);
+                    for (int i = 0; i < RECORD_COUNT; i++) {
+                        int number = i * 1237 % RECORD_COUNT;
+                        assertArrayEquals(value(number), view.get(KEYS, key(number)));
+                    }
+                }
+                assertEquals(RECORD_COUNT, readCount.get());
+                assertTrue(bytesRead.get() < RECORD_COUNT * VALUE_BYTES, bytesRead + " bytes");
+            }
+        }
+    }
+
+    /** Covers shared blocks, blocks of one value, and blocks too large for the read-ahead. */
+    @ParameterizedTest
+    @ValueSource(ints = {600, 4000, 40_000})
+    void corruptValueIsNeverReturned(int valueBytes) throws IOException {
+        byte[][] values = new byte[40][valueBytes];
+        try (StateStore store = open();
+                SnapshotInstaller installer = store.beginInstall(new LogPosition(1, 1))) {
+            for (int number = 0; number < values.length; number++) {
+                new Random(number).nextBytes(values[number]);
+                installer.put(KEYS, key(number), values[number]);
+            }
+            installer.commit();
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            Path table = files.filter(path -> SsTable.parseId(path) != 0).findAny().orElseThrow();
+            byte[] bytes = Files.readAllBytes(table);
+            String middle = new String(values[20], 300, 16, ISO_8859_1);
+            bytes[new String(bytes, ISO_8859_1).indexOf(middle)] ^= 1;
+            Files.write(table, bytes);
+        }
+        try (StateStore store = open();
+                ReadView view = store.view()) {
+            assertThrows(StorageException.CorruptionException.class, () -> view.get(KEYS, key(20)));
+        }
+        try (StateStore store = open();
+                ReadView view = store.view();
+                Cursor cursor = view.cursor(KEYS, null, null, false)) {
+            assertThrows(
+                    StorageException.CorruptionException.class,
+                    () -> {
+                        for (int number = 0; cursor.next(); number++) {
+                            assertArrayEquals(values[number], cursor.value());
+                        }
+                    });
+        }
+    }
+
+    @Test
     void overflowReadErrorFailsStore() {
         try (StateStore store = open()) {
             installSnapshot(store);
@@ -129,11 +212,11 @@ class LargeValueTest {
     }
 
     /** A file system that counts the bytes read, and fails reads on demand. */
-    private record CountingFileIo(FileIo io, AtomicLong bytesRead, AtomicBoolean failReads)
+    private record CountingFileIo(FileIo io, AtomicLong bytesRead, AtomicLong readCount, AtomicBoolean failReads)
             implements FileIo {
         @Override
         public Channel open(Path path, Mode mode) throws IOException {
-            return new CountingChannel(io.open(path, mode), bytesRead, failReads);
+            return new CountingChannel(io.open(path, mode), bytesRead, readCount, failReads);
         }
 
         @Override
@@ -173,12 +256,13 @@ class LargeValueTest {
     }
 
     private record CountingChannel(
-            FileIo.Channel file, AtomicLong bytesRead, AtomicBoolean failReads)
+            FileIo.Channel file, AtomicLong bytesRead, AtomicLong readCount, AtomicBoolean failReads)
             implements FileIo.Channel {
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
             if (failReads.get()) throw new IOException("Input/output error (simulated)");
             int count = file.read(target, position);
+            readCount.incrementAndGet();
             bytesRead.addAndGet(Math.max(0, count));
             return count;
         }
