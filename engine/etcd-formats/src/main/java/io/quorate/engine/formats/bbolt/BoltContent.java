@@ -1,5 +1,7 @@
 package io.quorate.engine.formats.bbolt;
 
+import io.quorate.spi.storage.Cursor;
+
 import java.io.IOException;
 
 /**
@@ -24,5 +26,10 @@ public interface BoltContent {
          * @param key must not be empty
          */
         void put(byte[] key, byte[] value) throws IOException;
+
+        /** Adds the current entry of a cursor. A sink that only measures does not read the value. */
+        default void put(Cursor cursor) throws IOException {
+            put(cursor.key(), cursor.value());
+        }
     }
 }

@@ -12,11 +12,21 @@ import java.util.List;
 
 /**
  * Bulk-loads the B+ tree of one bucket from sorted keys. Each page is emitted as soon as it is
- * full, so only one page per level is held in memory.
+ * full, so only one node per level is held in memory.
  */
 final class BucketTreeBuilder {
     /** Like bbolt, leaves some free space in each leaf for later writes. */
     private static final int LEAF_FILL_BYTES = PAGE_BYTES * 9 / 10;
+
+    /** An element above this size would leave much of a single page unused. */
+    private static final int LARGE_ELEMENT_BYTES = PAGE_BYTES / 4;
+
+    /**
+     * Large elements share a leaf with overflow pages, up to this size. A leaf is padded to whole
+     * pages, so one leaf for each value of a few kilobytes would make the file half as large again.
+     * bbolt splits such a leaf when it first changes it.
+     */
+    private static final int MULTI_PAGE_LEAF_BYTES = 16 * PAGE_BYTES;
 
     /**
      * A branch page holds back one child when it is emitted, so that the next page never has a
@@ -40,9 +50,16 @@ final class BucketTreeBuilder {
     }
 
     void put(byte[] key, byte[] value) throws IOException {
+        put(key, value, value.length);
+    }
+
+    /** Adds an entry whose value may be an empty placeholder, if the page sink needs no values. */
+    void put(byte[] key, byte[] value, int valueLength) throws IOException {
         checkKey(key);
-        long bytes = ELEMENT_BYTES + (long) key.length + value.length;
-        if (!keys.isEmpty() && leafBytes + bytes > LEAF_FILL_BYTES) {
+        long bytes = ELEMENT_BYTES + (long) key.length + valueLength;
+        boolean multiPage = bytes > LARGE_ELEMENT_BYTES || leafBytes > PAGE_BYTES;
+        int maxLeafBytes = multiPage ? MULTI_PAGE_LEAF_BYTES : LEAF_FILL_BYTES;
+        if (!keys.isEmpty() && leafBytes + bytes > maxLeafBytes) {
             byte[] lastKey = keys.getLast();
             flushLeaf();
             checkOrder(lastKey, key);
@@ -57,6 +74,11 @@ final class BucketTreeBuilder {
     /** Returns whether the tree is a single leaf page of at most the given size. */
     boolean fitsInOneLeaf(int bytes) {
         return levels.isEmpty() && leafBytes <= bytes;
+    }
+
+    /** Returns the encoded size of the leaf that is being filled. */
+    long leafBytes() {
+        return leafBytes;
     }
 
     /** Returns the keys of a tree that consists of a single leaf. */
@@ -80,7 +102,7 @@ final class BucketTreeBuilder {
 
     private void flushLeaf() throws IOException {
         byte[] firstKey = keys.isEmpty() ? new byte[0] : keys.getFirst();
-        long id = pageSink.appendLeaf(keys, values, elementFlags);
+        long id = pageSink.appendLeaf(keys, values, leafBytes, elementFlags);
         keys.clear();
         values.clear();
         leafBytes = PAGE_HEADER_BYTES;

@@ -7,6 +7,8 @@ import static io.quorate.engine.formats.bbolt.BoltFormat.LEAF;
 import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_HEADER_BYTES;
 
+import io.quorate.spi.storage.Cursor;
+
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
@@ -18,6 +20,8 @@ import java.util.List;
 final class FileLayout implements BoltContent.Sink {
     /** A single-page bucket up to this size is stored inline in the root bucket. */
     private static final int MAX_INLINE_BUCKET_BYTES = PAGE_BYTES / 4;
+
+    private static final byte[] EMPTY = {};
 
     private final PageSink pageSink;
     private final BucketTreeBuilder rootTree;
@@ -38,10 +42,24 @@ final class FileLayout implements BoltContent.Sink {
 
     @Override
     public void put(byte[] key, byte[] value) throws IOException {
+        currentBucket().put(key, value);
+    }
+
+    @Override
+    public void put(Cursor cursor) throws IOException {
+        if (pageSink.needsValues()) {
+            put(cursor.key(), cursor.value());
+        } else {
+            int valueLength = cursor.readValuePrefixAndSuffix(EMPTY, EMPTY);
+            currentBucket().put(cursor.key(), EMPTY, valueLength);
+        }
+    }
+
+    private BucketTreeBuilder currentBucket() {
         if (bucketTree == null) {
             throw new IllegalArgumentException("cannot add a key before the first bucket");
         }
-        bucketTree.put(key, value);
+        return bucketTree;
     }
 
     /** Completes the file and returns the page ID of the root bucket. */
@@ -69,17 +87,10 @@ final class FileLayout implements BoltContent.Sink {
     private static byte[] inlineBucketValue(BucketTreeBuilder bucketTree) {
         List<byte[]> keys = bucketTree.keys();
         List<byte[]> values = bucketTree.values();
-        int bytes = BUCKET_HEADER_BYTES + leafBytes(keys, values);
+        int bytes = BUCKET_HEADER_BYTES + (int) bucketTree.leafBytes();
         byte[] value = new byte[bytes];
         writeLeaf(value, BUCKET_HEADER_BYTES, 0, 0, keys, values, 0);
         return value;
-    }
-
-    static int leafBytes(List<byte[]> keys, List<byte[]> values) {
-        int bytes = PAGE_HEADER_BYTES + ELEMENT_BYTES * keys.size();
-        for (byte[] key : keys) bytes += key.length;
-        for (byte[] value : values) bytes += value.length;
-        return bytes;
     }
 
     /**

@@ -19,10 +19,16 @@ abstract class PageSink {
         return nextId;
     }
 
-    /** Appends a leaf page and returns its ID. */
-    final long appendLeaf(List<byte[]> keys, List<byte[]> values, int flags) throws IOException {
+    /** Returns false if only the lengths of values matter. */
+    boolean needsValues() {
+        return true;
+    }
+
+    /** Appends a leaf page whose encoding has the given size, and returns its ID. */
+    final long appendLeaf(List<byte[]> keys, List<byte[]> values, long bytes, int flags)
+            throws IOException {
         long id = nextId;
-        int pages = pagesNeeded(encodedSize(keys, values));
+        int pages = pagesNeeded(bytes);
         nextId += pages;
         writeLeaf(id, pages, keys, values, flags);
         return id;
@@ -31,7 +37,7 @@ abstract class PageSink {
     /** Appends a branch page and returns its ID. */
     final long appendBranch(List<byte[]> keys, List<Long> children) throws IOException {
         long id = nextId;
-        int pages = pagesNeeded(encodedSize(keys, List.of()));
+        int pages = pagesNeeded(branchBytes(keys));
         nextId += pages;
         writeBranch(id, pages, keys, children);
         return id;
@@ -47,15 +53,19 @@ abstract class PageSink {
         return (int) ((bytes + PAGE_BYTES - 1) / PAGE_BYTES);
     }
 
-    private static long encodedSize(List<byte[]> keys, List<byte[]> values) {
+    private static long branchBytes(List<byte[]> keys) {
         long bytes = PAGE_HEADER_BYTES + (long) ELEMENT_BYTES * keys.size();
         for (byte[] key : keys) bytes += key.length;
-        for (byte[] value : values) bytes += value.length;
         return bytes;
     }
 
     /** Counts pages without writing them. */
     static final class Counting extends PageSink {
+        @Override
+        boolean needsValues() {
+            return false;
+        }
+
         @Override
         void writeLeaf(long id, int pages, List<byte[]> keys, List<byte[]> values, int flags) {}
 

@@ -104,7 +104,7 @@ public final class SnapshotExporter implements BoltContent {
 
     private void writeTo(Keyspace keyspace, Sink sink) throws IOException {
         try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
-            while (cursor.next()) sink.put(cursor.key(), cursor.value());
+            while (cursor.next()) sink.put(cursor);
         }
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Tag;
@@ -65,6 +66,84 @@ class BoltFileTest {
             boltFile.check();
             assertEquals(summarize(content), summarize(readContent(boltFile)));
         }
+    }
+
+    @Test
+    void largeValuesNeedLittlePadding() throws IOException {
+        TreeMap<byte[], byte[]> keys = newSortedMap();
+        long valueBytes = 0;
+        for (int i = 0; i < 1000; i++) {
+            byte[] value = new byte[i % 5 == 0 ? 10 : 2048 + i * 131 % 4096];
+            Arrays.fill(value, (byte) i);
+            keys.put(intBytes(i), value);
+            valueBytes += value.length;
+        }
+        TreeMap<byte[], TreeMap<byte[], byte[]>> content = newSortedMap();
+        content.put(bytes("key"), keys);
+        try (BoltFile boltFile = BoltFile.open(writeBoltFile(content))) {
+            boltFile.check();
+            assertEquals(summarize(content), summarize(readContent(boltFile)));
+            assertTrue(boltFile.sizeInBytes() < 1.1 * valueBytes, boltFile.sizeInBytes() + " bytes");
+        }
+    }
+
+    /** The lengths cover inline buckets, single pages and leaves with overflow pages. */
+    @Test
+    void planFromLengthsMatchesPlanFromValues() throws IOException {
+        for (int length = 0; length < 100_000; length = length * 5 / 4 + 1) {
+            byte[] value = new byte[length];
+            BoltWriter fromValues =
+                    BoltWriter.plan(sink -> {
+                        for (int bucket = 1; bucket < 20; bucket++) {
+                            sink.beginBucket(intBytes(bucket));
+                            for (int i = 0; i < bucket; i++) sink.put(intBytes(i), value);
+                        }
+                    });
+            BoltWriter fromLengths =
+                    BoltWriter.plan(sink -> {
+                        for (int bucket = 1; bucket < 20; bucket++) {
+                            sink.beginBucket(intBytes(bucket));
+                            for (int i = 0; i < bucket; i++) {
+                                sink.put(new LengthOnlyCursor(intBytes(i), value.length));
+                            }
+                        }
+                    });
+            assertEquals(fromValues.sizeInBytes(), fromLengths.sizeInBytes(), "length " + length);
+        }
+    }
+
+    /** A cursor on one entry whose value must not be read. */
+    private static final class LengthOnlyCursor implements Cursor {
+        private final byte[] key;
+        private final int valueLength;
+
+        LengthOnlyCursor(byte[] key, int valueLength) {
+            this.key = key;
+            this.valueLength = valueLength;
+        }
+
+        @Override
+        public boolean next() {
+            return false;
+        }
+
+        @Override
+        public byte[] key() {
+            return key;
+        }
+
+        @Override
+        public byte[] value() {
+            throw new AssertionError("the value was read");
+        }
+
+        @Override
+        public int readValuePrefixAndSuffix(byte[] prefix, byte[] suffix) {
+            return valueLength;
+        }
+
+        @Override
+        public void close() {}
     }
 
     @Test
