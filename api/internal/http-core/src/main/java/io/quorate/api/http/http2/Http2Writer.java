@@ -378,6 +378,16 @@ public final class Http2Writer {
         }
     }
 
+    /** Returns how many more bytes flow control would let the stream send now; may be negative. */
+    public long sendableBytes(OutboundStream stream) {
+        lock.lock();
+        try {
+            return Math.min(stream.sendWindow - stream.pendingBytes, connectionWindow - pendingBytes);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Returns whether the stream or the connection has ended, so that output is discarded. */
     public boolean hasEnded(OutboundStream stream) {
         lock.lock();
@@ -938,11 +948,10 @@ public final class Http2Writer {
     }
 
     private void putData(OutboundStream stream) {
-        int count =
-                (int)
-                        Math.min(
-                                Math.min(stream.pendingBytes, maxFrameBytes),
-                                Math.min(stream.sendWindow, connectionWindow));
+        long sendable = Math.min(stream.pendingBytes, Math.min(stream.sendWindow, connectionWindow));
+        int count = (int) Math.min(sendable, maxFrameBytes);
+        // Grow the buffer once for the frames that follow, instead of copying it for each.
+        buffer.ensureCapacity((int) Math.min(sendable, MAX_BUFFER_BYTES - buffer.length()));
         stream.sendWindow -= count;
         connectionWindow -= count;
         boolean endStream = stream.endAfterMessages && count == stream.pendingBytes;

@@ -112,7 +112,8 @@ final class WriteBuffer {
         length += count;
     }
 
-    private void ensureCapacity(int count) {
+    /** Makes room for {@code count} more bytes. Does nothing if that is not positive. */
+    void ensureCapacity(int count) {
         if (bytes.length < length + count) {
             bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, length + count + SLACK_BYTES));
             onResize.run();

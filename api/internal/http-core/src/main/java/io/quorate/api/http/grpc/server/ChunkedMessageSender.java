@@ -21,6 +21,9 @@ import java.io.OutputStream;
 final class ChunkedMessageSender extends OutputStream {
     private static final byte[] EMPTY = {};
 
+    /** The size of a chunk for a client that keeps up, which fills the write buffer. */
+    private static final int LARGE_CHUNK_BYTES = 2 * Http2Writer.CHUNK_BYTES;
+
     private final Http2Writer writer;
     private final OutboundStream stream;
     private final ServerMemory memory;
@@ -109,14 +112,26 @@ final class ChunkedMessageSender extends OutputStream {
 
     private void ensureChunk() throws IOException {
         if (chunk.length > 0) return;
-        int length = (int) Math.min(remainingBytes, Http2Writer.CHUNK_BYTES);
-        abandoned =
-                !writer.awaitChunkCapacity(stream)
-                        || !memory.await(
-                                () -> chunkCharge.tryResize(length, ServerMemory.Priority.BULK),
-                                () -> writer.hasEnded(stream));
+        abandoned = !writer.awaitChunkCapacity(stream);
+        int length = (int) Math.min(remainingBytes, LARGE_CHUNK_BYTES);
+        if (!abandoned && !tryChargeLargeChunk(length)) {
+            length = (int) Math.min(remainingBytes, Http2Writer.CHUNK_BYTES);
+            abandoned = !awaitCharge(length);
+        }
         if (abandoned) throw new IOException("the stream has ended");
         chunk = new byte[length];
+    }
+
+    /** Charges a chunk if the client's windows can take all of it and memory is plentiful. */
+    private boolean tryChargeLargeChunk(int length) {
+        return writer.sendableBytes(stream) >= length
+                && chunkCharge.tryResize(length, ServerMemory.Priority.OPPORTUNISTIC);
+    }
+
+    private boolean awaitCharge(int length) {
+        return memory.await(
+                () -> chunkCharge.tryResize(length, ServerMemory.Priority.BULK),
+                () -> writer.hasEnded(stream));
     }
 
     /** Records that bytes were added to the chunk, and queues it once it is full. */

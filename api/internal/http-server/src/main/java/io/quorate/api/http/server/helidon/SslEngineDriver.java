@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 
 import javax.net.ssl.SSLEngine;
@@ -42,6 +43,23 @@ final class SslEngineDriver {
      * connections share these buffers, and none holds one while it is blocked.
      */
     private static final BlockingQueue<ByteBuffer> RECORD_BUFFERS = new ArrayBlockingQueue<>(16);
+
+    /** A batch has room for the records of a full HTTP/2 write buffer. */
+    private static final int BATCH_BYTES = 112 << 10;
+
+    private static final int MAX_BATCHES = 4;
+
+    /** The most plaintext that one record can hold (RFC 8446 §5.1). */
+    private static final int MAX_FRAGMENT_BYTES = 16 << 10;
+
+    /**
+     * Buffers in which several records are collected for one socket write. A connection holds one
+     * while it is blocked, so their number is limited. Without one, it writes record by record.
+     */
+    private static final BlockingQueue<ByteBuffer> BATCH_BUFFERS =
+            new ArrayBlockingQueue<>(MAX_BATCHES);
+
+    private static final Semaphore BATCH_PERMITS = new Semaphore(MAX_BATCHES);
 
     private final ClientSocket socket;
     private final SSLEngine engine;
@@ -165,11 +183,39 @@ final class SslEngineDriver {
     void write(byte[] bytes, int offset, int length) throws IOException {
         ByteBuffer source = ByteBuffer.wrap(bytes, offset, length);
         while (source.hasRemaining()) {
-            // A record that consumes nothing is a key update (RFC 8446 §4.6.3).
-            SSLEngineResult result = sendRecord(source);
-            if (result.getStatus() != Status.OK || result.bytesProduced() == 0) {
-                throw new SSLException("the TLS session is not open");
+            if (source.remaining() > MAX_FRAGMENT_BYTES && BATCH_PERMITS.tryAcquire()) {
+                try {
+                    sendBatch(source);
+                } finally {
+                    BATCH_PERMITS.release();
+                }
+            } else {
+                requireOpen(sendRecord(source));
             }
+        }
+    }
+
+    private static void requireOpen(SSLEngineResult result) throws SSLException {
+        // A record that consumes nothing is a key update (RFC 8446 §4.6.3).
+        if (result.getStatus() != Status.OK || result.bytesProduced() == 0) {
+            throw new SSLException("the TLS session is not open");
+        }
+    }
+
+    /** Encrypts as many records as fit in a batch, and writes them together. Needs a permit. */
+    private void sendBatch(ByteBuffer source) throws IOException {
+        ByteBuffer batch = BATCH_BUFFERS.poll();
+        if (batch == null) batch = ByteBuffer.allocate(BATCH_BYTES);
+        writeLock.lock();
+        try {
+            int packetBytes = engine.getSession().getPacketBufferSize();
+            do {
+                requireOpen(engine.wrap(source, batch));
+            } while (source.hasRemaining() && batch.remaining() >= packetBytes);
+            socket.writeToChannel(batch.array(), 0, batch.position());
+        } finally {
+            writeLock.unlock();
+            BATCH_BUFFERS.offer(batch.clear());
         }
     }
 
