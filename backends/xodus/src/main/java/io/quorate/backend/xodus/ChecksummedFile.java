@@ -10,11 +10,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
 /**
  * A Xodus log file with a checksum for each page. While the file grows, the checksums are kept on
- * the heap. Once it is full, they are written after the last page and read from there, so that
+ * the heap. Once it is full, they are written after the last page and read from there through a {@link ChecksumCache}, so that
  * memory usage does not grow with the data. Bytes on disk beyond {@link #length()} are stale.
  *
  * <p>Appends go to a heap buffer, which {@link #flush} writes to disk, so an append cannot fail.
@@ -23,6 +24,12 @@ import java.util.zip.CRC32C;
  * <p>Appends are serialized by Xodus's commit lock, and flushes by the caller. Any thread may read.
  */
 final class ChecksummedFile {
+    /** A write buffer up to this size is reused while the file grows. */
+    private static final int MAX_RETAINED_BUFFER_BYTES = 128 << 10;
+
+    private static final AtomicLong NEXT_ID = new AtomicLong();
+
+    private final long id = NEXT_ID.getAndIncrement();
     private final FileIo io;
     private final Path path;
     private final long fileBytes;
@@ -177,10 +184,9 @@ final class ChecksummedFile {
         synchronized (this) {
             flushedBytes += count;
             int remaining = (int) (length - flushedBytes);
-            writeBuffer =
-                    remaining == 0
-                            ? new byte[0]
-                            : Arrays.copyOfRange(writeBuffer, count, count + remaining);
+            if (remaining > 0 || isFull() || writeBuffer.length > MAX_RETAINED_BUFFER_BYTES) {
+                writeBuffer = Arrays.copyOfRange(writeBuffer, count, count + remaining);
+            }
             if (remaining > 0 || !isFull()) return false;
         }
         if (!sealed) {
@@ -224,7 +230,7 @@ final class ChecksummedFile {
     synchronized int tailCrc() throws IOException {
         int[] crcs = loadPageCrcs();
         ByteBuffer table = ByteBuffer.allocate(4 * pageCount());
-        for (int i = 0; i < pageCount(); i++) table.putInt(crcs[i]);
+        table.asIntBuffer().put(crcs, 0, pageCount());
         return crcOf(table.array(), table.capacity());
     }
 
@@ -238,7 +244,7 @@ final class ChecksummedFile {
      *
      * @return the number of bytes read
      */
-    int read(byte[] output, long position, int offset, int count) throws IOException {
+    int read(byte[] output, long position, int offset, int count, ChecksumCache checksums) throws IOException {
         int bytesToRead = (int) Math.min(count, length - position);
         int bytesCopied = 0;
         while (bytesCopied < bytesToRead) {
@@ -246,10 +252,10 @@ final class ChecksummedFile {
             int pageOffset = (int) (fileOffset % pageBytes);
             int copyLength = Math.min(bytesToRead - bytesCopied, pageBytes - pageOffset);
             if (copyLength == pageBytes) {
-                readPage(output, offset + bytesCopied, fileOffset);
+                readPage(output, offset + bytesCopied, fileOffset, checksums);
             } else {
                 byte[] page = new byte[pageBytes];
-                readPage(page, 0, fileOffset - pageOffset);
+                readPage(page, 0, fileOffset - pageOffset, checksums);
                 System.arraycopy(page, pageOffset, output, offset + bytesCopied, copyLength);
             }
             bytesCopied += copyLength;
@@ -257,10 +263,10 @@ final class ChecksummedFile {
         return bytesCopied;
     }
 
-    private void readPage(byte[] output, int offset, long position) throws IOException {
+    private void readPage(byte[] output, int offset, long position, ChecksumCache checksums) throws IOException {
         int pageIndex = (int) (position / pageBytes);
         if (position + pageBytes <= length) {
-            int expectedCrc = pageCrc(pageIndex);
+            int expectedCrc = pageCrc(pageIndex, checksums);
             readFully(output, offset, position, pageBytes);
             verifyChecksum(output, offset, pageBytes, expectedCrc, position);
             return;
@@ -268,7 +274,7 @@ final class ChecksummedFile {
         synchronized (this) { // the last, incomplete page
             int count = (int) Math.min(pageBytes, length - position);
             readFully(output, offset, position, count);
-            verifyChecksum(output, offset, count, pageCrc(pageIndex), position);
+            verifyChecksum(output, offset, count, pageCrc(pageIndex, checksums), position);
         }
     }
 
@@ -282,12 +288,19 @@ final class ChecksummedFile {
     }
 
     /** Returns the checksum of a page. If it is corrupt on disk, the page fails to match it. */
-    private int pageCrc(int pageIndex) throws IOException {
+    private int pageCrc(int pageIndex, ChecksumCache checksums) throws IOException {
         int[] crcs = pageCrcs;
         if (crcs != null) return crcs[pageIndex];
-        byte[] crc = new byte[Integer.BYTES];
-        readFully(crc, 0, fileBytes + (long) Integer.BYTES * pageIndex, crc.length);
-        return ByteBuffer.wrap(crc).getInt();
+        int firstPage = pageIndex - pageIndex % ChecksumCache.SEGMENT_PAGES;
+        int[] segment = checksums.get(id, firstPage);
+        if (segment == null) {
+            segment = new int[Math.min(ChecksumCache.SEGMENT_PAGES, pageCount() - firstPage)];
+            byte[] bytes = new byte[Integer.BYTES * segment.length];
+            readFully(bytes, 0, fileBytes + (long) Integer.BYTES * firstPage, bytes.length);
+            ByteBuffer.wrap(bytes).asIntBuffer().get(segment);
+            checksums.put(id, firstPage, segment);
+        }
+        return segment[pageIndex - firstPage];
     }
 
     private int[] loadPageCrcs() throws IOException {
@@ -311,9 +324,10 @@ final class ChecksummedFile {
     /** Reads all pages and verifies their checksums. */
     void verify() throws IOException {
         loadPageCrcs();
+        ChecksumCache checksums = new ChecksumCache(0);
         byte[] page = new byte[pageBytes];
         for (long fileOffset = 0; fileOffset < length; fileOffset += pageBytes) {
-            read(page, fileOffset, 0, pageBytes);
+            read(page, fileOffset, 0, pageBytes, checksums);
         }
     }
 

@@ -49,6 +49,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
     private final String prefix;
     private final FileIo.Channel checkpointChannel;
     private final FailureLatch failureLatch;
+    private final ChecksumCache checksums;
     private final ConcurrentSkipListMap<Long, ChecksummedFile> files =
             new ConcurrentSkipListMap<>();
 
@@ -89,6 +90,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             String prefix,
             FileIo.Channel checkpointChannel,
             Checkpoint checkpoint,
+            XodusSettings settings,
             FailureLatch failureLatch) {
         this.io = io;
         this.directory = directory;
@@ -96,6 +98,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         this.checkpointChannel = checkpointChannel;
         this.checkpoint = checkpoint;
         this.failureLatch = failureLatch;
+        this.checksums = new ChecksumCache(settings.checksumCacheBytes());
     }
 
     private static Path checkpointPath(Path directory, String prefix) {
@@ -128,7 +131,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             channel.sync(true);
             io.syncDirectory(directory);
             return new ChecksummedLogFiles(
-                    io, directory, prefix, channel, firstCheckpoint, failureLatch);
+                    io, directory, prefix, channel, firstCheckpoint, settings, failureLatch);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -140,7 +143,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      * after it.
      */
     static ChecksummedLogFiles open(
-            FileIo io, Path directory, String prefix, FailureLatch failureLatch)
+            FileIo io, Path directory, String prefix, XodusSettings settings, FailureLatch failureLatch)
             throws IOException {
         Path checkpointPath = checkpointPath(directory, prefix);
         if (!io.exists(checkpointPath)) throw corruptionError(checkpointPath + " is missing");
@@ -152,7 +155,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
             channel.sync(false);
             files =
                     new ChecksummedLogFiles(
-                            io, directory, prefix, channel, checkpoint, failureLatch);
+                            io, directory, prefix, channel, checkpoint, settings, failureLatch);
             files.openLogFiles();
             return files;
         } catch (IOException | RuntimeException e) {
@@ -614,7 +617,7 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
         @Override
         public int read(byte[] output, long position, int offset, int count) {
             try {
-                return file.read(output, position, offset, count);
+                return file.read(output, position, offset, count, checksums);
             } catch (IOException e) {
                 throw toStorageException("cannot read " + path(address), e);
             }

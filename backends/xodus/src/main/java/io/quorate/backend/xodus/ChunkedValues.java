@@ -6,9 +6,11 @@ import io.quorate.spi.storage.StorageException;
 
 import jetbrains.exodus.ByteIterable;
 import jetbrains.exodus.ByteIterator;
+import jetbrains.exodus.FixedLengthByteIterable;
 import jetbrains.exodus.env.Store;
 import jetbrains.exodus.env.Transaction;
 import jetbrains.exodus.log.BlockByteIterator;
+import jetbrains.exodus.log.ByteIterableWithAddress;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -23,7 +25,7 @@ final class ChunkedValues {
     private static final byte INLINE = 0;
     private static final byte CHUNKED = 1;
     private static final int REFERENCE_BYTES = 1 + 4 + 8;
-    private static final int COPY_STEP_BYTES = 128;
+    private static final int MIN_PAGE_BYTES = 1024;
 
     private final Store blobStore;
     private final int chunkBytes;
@@ -73,7 +75,7 @@ final class ChunkedValues {
                 throw new StorageException.CorruptionException(
                         "a chunk of a large value is missing", null);
             }
-            copy(chunk.iterator(), value, offset, chunk.getLength());
+            copy(chunk, 0, value, offset, chunk.getLength());
             offset += chunk.getLength();
         }
         return value;
@@ -89,7 +91,7 @@ final class ChunkedValues {
                     "a chunk of a large value is missing", null);
         }
         byte[] prefix = new byte[count];
-        copy(chunk.iterator(), prefix, 0, count);
+        copy(chunk, 0, prefix, 0, count);
         return prefix;
     }
 
@@ -121,7 +123,7 @@ final class ChunkedValues {
             int offset,
             int count) {
         if (isInline(storedValue)) {
-            copy(iteratorAt(storedValue, 1 + position), target, offset, count);
+            copy(storedValue, 1 + position, target, offset, count);
             return;
         }
         long blobId = ByteBuffer.wrap(storedValue.getBytesUnsafe()).getLong(5);
@@ -134,38 +136,48 @@ final class ChunkedValues {
                         "a chunk of a large value is missing", null);
             }
             int bytes = Math.min(count - copied, chunkBytes - start);
-            copy(iteratorAt(chunk, start), target, offset + copied, bytes);
+            copy(chunk, start, target, offset + copied, bytes);
             copied += bytes;
         }
     }
 
-    private static ByteIterator iteratorAt(ByteIterable bytes, int position) {
-        ByteIterator iterator = bytes.iterator();
-        if (position > 0) iterator.skip(position);
-        return iterator;
-    }
-
     private static byte[] readInline(ByteIterable storedValue, int count) {
-        ByteIterator source = storedValue.iterator();
-        source.next(); // the tag
         byte[] value = new byte[count];
-        copy(source, value, 0, count);
+        copy(storedValue, 1, value, 0, count);
         return value;
     }
 
     /**
-     * Copies stored bytes. {@link ByteIterable#getBytesUnsafe} would copy them one by one, and so
-     * does a block read after the end of its first page; hence the small steps.
+     * Copies stored bytes, starting at a position. {@link ByteIterable#getBytesUnsafe} would copy
+     * them one by one, and so does a block read after the end of its first page. Each step
+     * therefore ends at an address at which a page can end.
      */
-    private static void copy(ByteIterator source, byte[] target, int offset, int count) {
-        int end = offset + count;
-        while (offset < end) {
+    private static void copy(
+            ByteIterable stored, int position, byte[] target, int offset, int count) {
+        long address = logAddress(stored) + position;
+        ByteIterator source = stored.iterator();
+        if (position > 0) source.skip(position);
+        for (int copied = 0; copied < count; ) {
             if (source instanceof BlockByteIterator blocks) {
-                offset += blocks.nextBytes(target, offset, Math.min(COPY_STEP_BYTES, end - offset));
+                int step = MIN_PAGE_BYTES - (int) ((address + copied) % MIN_PAGE_BYTES);
+                copied += blocks.nextBytes(target, offset + copied, Math.min(step, count - copied));
             } else {
-                target[offset++] = source.next();
+                target[offset + copied++] = source.next();
             }
         }
+    }
+
+    /** Returns the address of bytes that may span pages, and otherwise 0. */
+    private static long logAddress(ByteIterable stored) {
+        return stored instanceof FixedLengthByteIterable slice
+                        && slice.getSource() instanceof ByteIterableWithAddress record
+                ? record.getDataAddress() + slice.getOffset()
+                : 0;
+    }
+
+    /** Returns whether any stored value is chunked. */
+    boolean hasChunks(Transaction transaction) {
+        return blobStore.count(transaction) > 0;
     }
 
     /** Returns the length of a value, given its stored form. */

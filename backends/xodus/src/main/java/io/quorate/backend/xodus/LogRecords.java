@@ -37,21 +37,25 @@ final class LogRecords {
         return toByteIterable(ByteBuffer.allocate(8).putLong(index).array());
     }
 
-    static void put(XodusDatabase database, Transaction transaction, LogEntry entry) {
+    /** Adds an entry whose index is greater than those of all stored entries. */
+    static void append(XodusDatabase database, Transaction transaction, LogEntry entry) {
         byte[] record = new byte[HEADER_BYTES + entry.data().length];
         ByteBuffer.wrap(record).putLong(entry.term()).put((byte) entry.type());
         System.arraycopy(entry.data(), 0, record, HEADER_BYTES, entry.data().length);
         ByteIterable storedValue =
                 database.chunkedValues().encode(transaction, record, entry.index());
-        database.dataStore().put(transaction, entryKey(entry.index()), storedValue);
+        database.dataStore().putRight(transaction, entryKey(entry.index()), storedValue);
     }
 
     static void deleteEntries(
             XodusDatabase database, Transaction transaction, long from, long toInclusive) {
+        ChunkedValues values = database.chunkedValues();
+        boolean hasChunks = values.hasChunks(transaction);
         for (long index = from; index <= toInclusive; index++) {
-            ByteIterable oldValue = database.dataStore().get(transaction, entryKey(index));
-            if (oldValue == null) continue;
-            database.chunkedValues().deleteChunks(transaction, oldValue);
+            if (hasChunks) {
+                ByteIterable oldValue = database.dataStore().get(transaction, entryKey(index));
+                if (oldValue != null) values.deleteChunks(transaction, oldValue);
+            }
             database.dataStore().delete(transaction, entryKey(index));
         }
     }

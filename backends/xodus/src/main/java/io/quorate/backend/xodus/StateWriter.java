@@ -56,8 +56,11 @@ final class StateWriter {
     }
 
     private void put(ByteIterable key, byte[] value) {
+        ByteIterable storedValue = addValue(key, value);
+        // Most keys are new, and then one search is enough.
+        if (database.dataStore().add(transaction, key, storedValue)) return;
         releaseOldValue(key, database.dataStore().get(transaction, key));
-        database.dataStore().put(transaction, key, addValue(key, value));
+        database.dataStore().put(transaction, key, storedValue);
     }
 
     /** Adds a key that is greater than all stored keys, which needs no search. */

@@ -106,7 +106,7 @@ final class XodusDatabase implements AutoCloseable {
             FailureLatch failureLatch)
             throws IOException {
         ChecksummedLogFiles files =
-                ChecksummedLogFiles.open(io, directory, filePrefix(generation), failureLatch);
+                ChecksummedLogFiles.open(io, directory, filePrefix(generation), settings, failureLatch);
         return openEnvironment(io, directory, generation, settings, files);
     }
 
@@ -159,7 +159,7 @@ final class XodusDatabase implements AutoCloseable {
                 .setLogFileSize(settings.fileBytes() / 1024)
                 .setLogCachePageSize(settings.pageBytes())
                 .setLogCacheShared(false)
-                .setMemoryUsage(settings.cacheBytes())
+                .setMemoryUsage(settings.cacheBytes() - settings.checksumCacheBytes())
                 .setLogDurableWrite(false)
                 .setLogClearInvalid(false)
                 .setLogSyncPeriod(Integer.MAX_VALUE)

@@ -432,7 +432,7 @@ final class XodusRaftLog implements RaftLog {
         if (firstIndex <= lastStoredIndex) {
             LogRecords.deleteEntries(target, transaction, firstIndex, lastStoredIndex);
         }
-        for (LogEntry entry : entries) LogRecords.put(target, transaction, entry);
+        for (LogEntry entry : entries) LogRecords.append(target, transaction, entry);
         lastStoredIndex = entries.getLast().index();
     }
 

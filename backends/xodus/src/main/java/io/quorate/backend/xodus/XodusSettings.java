@@ -8,18 +8,19 @@ import io.quorate.spi.storage.StorageEnv;
  *
  * @param fileBytes the size of a Xodus log file, which is also the unit of garbage collection
  * @param pageBytes the unit of reading, checksumming and caching; a power of two
- * @param cacheBytes the capacity of the page cache
+ * @param cacheBytes the capacity of the caches of pages and of their checksums
  */
 record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
     private static final long KIB = 1 << 10;
     private static final long MIB = 1 << 20;
 
+    /** The log is read sequentially, so its pages are larger. */
     static XodusSettings forLog(StorageEnv env) {
-        return parse(env.settings(), env.memoryBudgetBytes(), 16 * MIB);
+        return parse(env.settings(), env.memoryBudgetBytes(), 16 * MIB, 16 * KIB);
     }
 
     static XodusSettings forState(StorageEnv env) {
-        return parse(env.settings(), env.memoryBudgetBytes(), 128 * MIB);
+        return parse(env.settings(), env.memoryBudgetBytes(), 128 * MIB, 4 * KIB);
     }
 
     /**
@@ -28,11 +29,11 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
      * the live records of a whole file in memory.
      */
     private static XodusSettings parse(
-            Settings settings, long budgetBytes, long maxDefaultCacheBytes) {
+            Settings settings, long budgetBytes, long maxDefaultCacheBytes, long defaultPageBytes) {
         long defaultCacheBytes = Math.clamp(budgetBytes / 3, 64 * KIB, maxDefaultCacheBytes);
         long defaultFileBytes = Math.clamp(Long.highestOneBit(budgetBytes / 4), 2 * MIB, 16 * MIB);
         long fileBytes = settings.getByteSize("file-bytes", defaultFileBytes, 64 * KIB, 1024 * MIB);
-        int pageBytes = (int) settings.getByteSize("page-bytes", 4 * KIB, KIB, 64 * KIB);
+        int pageBytes = (int) settings.getByteSize("page-bytes", defaultPageBytes, KIB, 64 * KIB);
         long configuredCacheBytes =
                 settings.getByteSize("cache-bytes", defaultCacheBytes, 64 * KIB, 1L << 40);
         settings.rejectUnknown();
@@ -60,6 +61,11 @@ record XodusSettings(long fileBytes, int pageBytes, long cacheBytes) {
                 && fileBytes > 0
                 && fileBytes <= 1024 * MIB
                 && fileBytes % (64 * KIB) == 0;
+    }
+
+    /** Returns the part of the cache that holds page checksums. */
+    long checksumCacheBytes() {
+        return cacheBytes / 32;
     }
 
     /**

@@ -54,7 +54,8 @@ class ChecksummedLogFilesFuzzTest {
         }
         var failureLatch =
                 new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk));
-        ChecksummedLogFiles files = ChecksummedLogFiles.open(disk, DIRECTORY, "a", failureLatch);
+        XodusSettings settings = new XodusSettings(FILE_BYTES, PAGE_BYTES, 1 << 20);
+        ChecksummedLogFiles files = ChecksummedLogFiles.open(disk, DIRECTORY, "a", settings, failureLatch);
         files.verify();
         files.closeAll();
     }

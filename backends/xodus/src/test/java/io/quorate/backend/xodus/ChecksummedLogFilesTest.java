@@ -21,13 +21,13 @@ class ChecksummedLogFilesTest {
     private static final Path DIRECTORY = Path.of("/state");
     private static final int FILE_BYTES = 64 << 10;
 
+    private final XodusSettings settings = new XodusSettings(FILE_BYTES, 1024, 1 << 20);
     private final SimulatedDisk disk = new SimulatedDisk();
     private final FailureLatch failureLatch =
             new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY));
 
     @Test
     void fileDeletedDuringCheckpointIsKeptUntilNextCheckpoint() throws IOException {
-        XodusSettings settings = new XodusSettings(FILE_BYTES, 1024, 1 << 20);
         ChecksummedLogFiles files =
                 ChecksummedLogFiles.create(disk, DIRECTORY, "a", settings, failureLatch);
         files.openOrCreateBlock(0, 0);
@@ -53,7 +53,7 @@ class ChecksummedLogFilesTest {
 
     private List<Long> recoveredFileAddresses(SimulatedDisk restartedDisk) throws IOException {
         List<Long> addresses = new ArrayList<>();
-        ChecksummedLogFiles.open(restartedDisk, DIRECTORY, "a", failureLatch)
+        ChecksummedLogFiles.open(restartedDisk, DIRECTORY, "a", settings, failureLatch)
                 .getBlocks()
                 .forEach(block -> addresses.add(block.getAddress()));
         return addresses;
