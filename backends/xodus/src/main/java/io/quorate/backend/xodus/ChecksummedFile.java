@@ -15,8 +15,9 @@ import java.util.zip.CRC32C;
 
 /**
  * A Xodus log file with a checksum for each page. While the file grows, the checksums are kept on
- * the heap. Once it is full, they are written after the last page and read from there through a {@link ChecksumCache}, so that
- * memory usage does not grow with the data. Bytes on disk beyond {@link #length()} are stale.
+ * the heap. Once it is full, they are written after the last page and read from there through a
+ * {@link ChecksumCache}, so that memory usage does not grow with the data. Bytes on disk beyond
+ * {@link #length()} are stale.
  *
  * <p>Appends go to a heap buffer, which {@link #flush} writes to disk, so an append cannot fail.
  * This is necessary because Xodus 2.0.1 cannot recover from a write that fails on a full disk.
@@ -244,7 +245,8 @@ final class ChecksummedFile {
      *
      * @return the number of bytes read
      */
-    int read(byte[] output, long position, int offset, int count, ChecksumCache checksums) throws IOException {
+    int read(byte[] output, long position, int offset, int count, ChecksumCache checksums)
+            throws IOException {
         int bytesToRead = (int) Math.min(count, length - position);
         int bytesCopied = 0;
         while (bytesCopied < bytesToRead) {
@@ -263,7 +265,8 @@ final class ChecksummedFile {
         return bytesCopied;
     }
 
-    private void readPage(byte[] output, int offset, long position, ChecksumCache checksums) throws IOException {
+    private void readPage(byte[] output, int offset, long position, ChecksumCache checksums)
+            throws IOException {
         int pageIndex = (int) (position / pageBytes);
         if (position + pageBytes <= length) {
             int expectedCrc = pageCrc(pageIndex, checksums);

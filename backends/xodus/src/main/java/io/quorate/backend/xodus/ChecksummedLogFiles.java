@@ -143,7 +143,11 @@ final class ChecksummedLogFiles implements DataReader, DataWriter {
      * after it.
      */
     static ChecksummedLogFiles open(
-            FileIo io, Path directory, String prefix, XodusSettings settings, FailureLatch failureLatch)
+            FileIo io,
+            Path directory,
+            String prefix,
+            XodusSettings settings,
+            FailureLatch failureLatch)
             throws IOException {
         Path checkpointPath = checkpointPath(directory, prefix);
         if (!io.exists(checkpointPath)) throw corruptionError(checkpointPath + " is missing");

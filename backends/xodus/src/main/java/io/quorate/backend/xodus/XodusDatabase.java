@@ -106,7 +106,8 @@ final class XodusDatabase implements AutoCloseable {
             FailureLatch failureLatch)
             throws IOException {
         ChecksummedLogFiles files =
-                ChecksummedLogFiles.open(io, directory, filePrefix(generation), settings, failureLatch);
+                ChecksummedLogFiles.open(
+                        io, directory, filePrefix(generation), settings, failureLatch);
         return openEnvironment(io, directory, generation, settings, files);
     }
 

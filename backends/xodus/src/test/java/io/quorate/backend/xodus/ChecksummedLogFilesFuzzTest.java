@@ -55,7 +55,8 @@ class ChecksummedLogFilesFuzzTest {
         var failureLatch =
                 new FailureLatch(TestStorageEnv.forDirectory(DIRECTORY).withFileIo(disk));
         XodusSettings settings = new XodusSettings(FILE_BYTES, PAGE_BYTES, 1 << 20);
-        ChecksummedLogFiles files = ChecksummedLogFiles.open(disk, DIRECTORY, "a", settings, failureLatch);
+        ChecksummedLogFiles files =
+                ChecksummedLogFiles.open(disk, DIRECTORY, "a", settings, failureLatch);
         files.verify();
         files.closeAll();
     }

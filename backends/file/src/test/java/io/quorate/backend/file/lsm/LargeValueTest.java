@@ -1,10 +1,11 @@
 package io.quorate.backend.file.lsm;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.Cursor;
@@ -69,7 +70,8 @@ class LargeValueTest {
                         TestStorageEnv.forDirectory(directory)
                                 .with("cache-bytes", cacheBytes)
                                 .withFileIo(
-                                        new CountingFileIo(new NioFileIo(), bytesRead, readCount, failReads)));
+                                        new CountingFileIo(
+                                                new NioFileIo(), bytesRead, readCount, failReads)));
     }
 
     private void installSnapshot(StateStore store) {
@@ -126,7 +128,8 @@ class LargeValueTest {
                     assertArrayEquals(value(number), cursor.value());
                 }
                 assertTrue(readCount.get() < RECORD_COUNT / 8, readCount + " reads");
-                assertTrue(bytesRead.get() < 1.2 * RECORD_COUNT * VALUE_BYTES, bytesRead + " bytes");
+                assertTrue(
+                        bytesRead.get() < 1.2 * RECORD_COUNT * VALUE_BYTES, bytesRead + " bytes");
             }
         }
     }
@@ -212,7 +215,8 @@ class LargeValueTest {
     }
 
     /** A file system that counts the bytes read, and fails reads on demand. */
-    private record CountingFileIo(FileIo io, AtomicLong bytesRead, AtomicLong readCount, AtomicBoolean failReads)
+    private record CountingFileIo(
+            FileIo io, AtomicLong bytesRead, AtomicLong readCount, AtomicBoolean failReads)
             implements FileIo {
         @Override
         public Channel open(Path path, Mode mode) throws IOException {
@@ -256,7 +260,10 @@ class LargeValueTest {
     }
 
     private record CountingChannel(
-            FileIo.Channel file, AtomicLong bytesRead, AtomicLong readCount, AtomicBoolean failReads)
+            FileIo.Channel file,
+            AtomicLong bytesRead,
+            AtomicLong readCount,
+            AtomicBoolean failReads)
             implements FileIo.Channel {
         @Override
         public int read(ByteBuffer target, long position) throws IOException {

@@ -27,7 +27,9 @@ public interface BoltContent {
          */
         void put(byte[] key, byte[] value) throws IOException;
 
-        /** Adds the current entry of a cursor. A sink that only measures does not read the value. */
+        /**
+         * Adds the current entry of a cursor. A sink that only measures does not read the value.
+         */
         default void put(Cursor cursor) throws IOException {
             put(cursor.key(), cursor.value());
         }

@@ -6,7 +6,8 @@ import java.io.OutputStream;
 /**
  * Writes a bbolt file of any size while buffering only a few pages. The meta pages at the start of
  * the file refer to its end, and a sender must announce the size up front, so the content is read
- * twice: once to compute the layout from the keys and the lengths of the values, and once to write it. Not thread-safe.
+ * twice: once to compute the layout from the keys and the lengths of the values, and once to write
+ * it. Not thread-safe.
  */
 public final class BoltWriter {
     private final BoltContent content;

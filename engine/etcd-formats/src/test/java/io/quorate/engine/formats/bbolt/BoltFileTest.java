@@ -83,7 +83,8 @@ class BoltFileTest {
         try (BoltFile boltFile = BoltFile.open(writeBoltFile(content))) {
             boltFile.check();
             assertEquals(summarize(content), summarize(readContent(boltFile)));
-            assertTrue(boltFile.sizeInBytes() < 1.1 * valueBytes, boltFile.sizeInBytes() + " bytes");
+            assertTrue(
+                    boltFile.sizeInBytes() < 1.1 * valueBytes, boltFile.sizeInBytes() + " bytes");
         }
     }
 

@@ -382,7 +382,8 @@ public final class Http2Writer {
     public long sendableBytes(OutboundStream stream) {
         lock.lock();
         try {
-            return Math.min(stream.sendWindow - stream.pendingBytes, connectionWindow - pendingBytes);
+            return Math.min(
+                    stream.sendWindow - stream.pendingBytes, connectionWindow - pendingBytes);
         } finally {
             lock.unlock();
         }
@@ -948,7 +949,8 @@ public final class Http2Writer {
     }
 
     private void putData(OutboundStream stream) {
-        long sendable = Math.min(stream.pendingBytes, Math.min(stream.sendWindow, connectionWindow));
+        long sendable =
+                Math.min(stream.pendingBytes, Math.min(stream.sendWindow, connectionWindow));
         int count = (int) Math.min(sendable, maxFrameBytes);
         // Grow the buffer once for the frames that follow, instead of copying it for each.
         buffer.ensureCapacity((int) Math.min(sendable, MAX_BUFFER_BYTES - buffer.length()));

@@ -51,7 +51,8 @@ final class TlsWriteTest {
             listener.bind(new InetSocketAddress("127.0.0.1", 0));
             try {
                 for (int i = 0; i < CONNECTIONS; i++) {
-                    var client = (SSLSocket) tls.newClientContext().getSocketFactory().createSocket();
+                    var client =
+                            (SSLSocket) tls.newClientContext().getSocketFactory().createSocket();
                     clients.add(client);
                     client.setEnabledProtocols(new String[] {protocol});
                     client.setReceiveBufferSize(64 << 10);
