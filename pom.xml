@@ -99,6 +99,7 @@
     <snakeyaml.version>3.2</snakeyaml.version>
     <spring.security.version>7.1.1</spring.security.version>
     <hazelcast.version>5.7.0</hazelcast.version>
+    <tink.version>1.24.0</tink.version>
     <xodus.version>2.0.1</xodus.version>
     <!-- Dependencies of Xodus 2.0.1, upgraded from the unmaintained versions that it was built against. -->
     <kotlin.version>2.2.0</kotlin.version>
@@ -349,6 +350,18 @@
         <groupId>com.hazelcast</groupId>
         <artifactId>hazelcast</artifactId>
         <version>${hazelcast.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.crypto.tink</groupId>
+        <artifactId>tink</artifactId>
+        <version>${tink.version}</version>
+        <exclusions>
+          <!-- Protobuf and Gson are needed only for serialized keysets, which are not used. -->
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.jetbrains.xodus</groupId>
@@ -1032,6 +1045,7 @@
         <module>spi/storage-tck</module>
         <module>spi/transport-tck</module>
         <module>spi/discovery-tck</module>
+        <module>backends/encryption</module>
         <module>transports/hazelcast</module>
         <module>engine/testing/history-checker</module>
         <module>engine/testing/simulator</module>

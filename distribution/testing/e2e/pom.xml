@@ -90,6 +90,20 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Build order only: tests install this storage decorator as a plugin. -->
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-backends-encryption</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- Build order only: tests install this transport as a plugin. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-hazelcast</artifactId>

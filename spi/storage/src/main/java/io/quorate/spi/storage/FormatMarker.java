@@ -3,11 +3,8 @@ package io.quorate.spi.storage;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * The {@code STAMP} file in a data directory, which records the plugin that wrote the directory,
@@ -40,7 +37,7 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
         Path path = directory.resolve(FILE_NAME);
         try {
             if (!io.exists(path)) {
-                write(io, directory);
+                SmallFiles.write(io, directory, FILE_NAME, serialize());
                 return format;
             }
             FormatMarker storedMarker = read(io, path);
@@ -66,7 +63,8 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
         return io.exists(path) ? Optional.of(read(io, path)) : Optional.empty();
     }
 
-    private void requireCompatible(FormatMarker storedMarker, Path directory) {
+    /** Throws if this marker's plugin cannot open a directory with the stored marker. */
+    void requireCompatible(FormatMarker storedMarker, Path directory) {
         String origin =
                 directory
                         + " was written by \""
@@ -98,24 +96,8 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
         }
     }
 
-    private void write(FileIo io, Path directory) throws IOException {
-        Path tempFile = directory.resolve(FILE_NAME + ".tmp");
-        if (io.exists(tempFile)) io.delete(tempFile);
-        try (FileIo.Channel channel = io.open(tempFile, FileIo.Mode.CREATE_NEW)) {
-            channel.write(ByteBuffer.wrap(serialize().getBytes(StandardCharsets.UTF_8)), 0);
-            channel.sync(true);
-        }
-        io.rename(tempFile, directory.resolve(FILE_NAME));
-        io.syncDirectory(directory);
-    }
-
     private static FormatMarker read(FileIo io, Path path) throws IOException {
-        String text;
-        try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ)) {
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(channel.size(), MAX_BYTES));
-            while (bytes.hasRemaining() && channel.read(bytes, bytes.position()) > 0) continue;
-            text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
-        }
+        String text = SmallFiles.read(io, path, MAX_BYTES);
         FormatMarker marker = parse(text);
         if (marker == null || marker.format < 1 || !marker.serialize().equals(text)) {
             throw new StorageException.CorruptionException(
@@ -144,11 +126,7 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
     }
 
     private String serialize() {
-        String lines =
-                "plugin=" + plugin + "\npart=" + partName(part) + "\nformat=" + format + "\n";
-        CRC32C crc = new CRC32C();
-        crc.update(lines.getBytes(StandardCharsets.UTF_8));
-        return lines + "crc=" + Long.toHexString(crc.getValue()) + "\n";
+        return SmallFiles.withChecksum("plugin=" + plugin + "\npart=" + partName(part) + "\nformat=" + format + "\n");
     }
 
     private static String describe(StorageProvider.Part part) {

@@ -7,7 +7,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A {@link StateStore} decorator that forwards every call to a delegate. Subclasses override
  * individual methods, for example to add metrics, delays or faults. Methods that are added to
- * {@link StateStore} in later versions are forwarded too.
+ * {@link StateStore} in later versions are forwarded too, so a subclass must not transform data;
+ * see {@link StateStoreDecorator}.
  */
 @Stable(since = "1.0")
 public abstract class ForwardingStateStore implements StateStore {

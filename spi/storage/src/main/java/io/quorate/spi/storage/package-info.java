@@ -20,6 +20,8 @@
  *       repeats the reset.
  * </ul>
  *
+ * <p>A {@link io.quorate.spi.storage.StorageDecoratorProvider} wraps both parts of any backend.
+ *
  * <p>In this package, <i>durable</i> means synced to stable storage with fsync or fdatasync, and
  * sizes are in bytes.
  */
