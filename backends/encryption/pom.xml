@@ -15,6 +15,8 @@
   <properties>
     <!-- Tink's classes refer to annotations that are not in its jar. -->
     <lint.off>,-classfile</lint.off>
+    <!-- Without C2, the JVM does not use the AES instructions. -->
+    <test.jvm/>
   </properties>
 
   <dependencies>

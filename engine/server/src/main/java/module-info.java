@@ -41,6 +41,7 @@ module io.quorate.engine.server {
     uses io.quorate.spi.audit.AuditProvider;
     uses io.quorate.spi.authentication.AuthenticationProvider;
     uses io.quorate.spi.discovery.DiscoveryProvider;
+    uses io.quorate.spi.storage.StorageDecoratorProvider;
     uses io.quorate.spi.storage.StorageProvider;
     uses io.quorate.spi.transport.TransportProvider;
 }

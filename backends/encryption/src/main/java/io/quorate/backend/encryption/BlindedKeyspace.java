@@ -131,7 +131,10 @@ final class BlindedKeyspace {
     }
 
     private static byte[] boundaryKey(int partition) {
-        return ByteBuffer.allocate(1 + Integer.BYTES).put(BOUNDARY_PREFIX).putInt(partition).array();
+        return ByteBuffer.allocate(1 + Integer.BYTES)
+                .put(BOUNDARY_PREFIX)
+                .putInt(partition)
+                .array();
     }
 
     private static byte[] bytesOf(int partition) {

@@ -96,12 +96,13 @@ final class EncryptedStateStore extends StateStoreDecorator {
     @Override
     public SnapshotInstaller beginInstall(LogPosition position) {
         SnapshotInstaller backend = delegate().beginInstall(position);
-        Runnable commit = () -> {
-            synchronized (commitLock) {
-                blindedKeyspaces.clear();
-                backend.commit();
-            }
-        };
+        Runnable commit =
+                () -> {
+                    synchronized (commitLock) {
+                        blindedKeyspaces.clear();
+                        backend.commit();
+                    }
+                };
         return new EncryptedSnapshotInstaller(backend, commit, cipher, env, sortMemory);
     }
 

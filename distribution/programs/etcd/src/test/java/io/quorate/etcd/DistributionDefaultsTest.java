@@ -71,6 +71,20 @@ class DistributionDefaultsTest {
     }
 
     @Test
+    void defaultDecoratorAppliesOnlyToNewData() throws Exception {
+        writeDistributionConfig("--data-dir=" + home, "--storage-decorator=vault", "--storage-setting=vault.a=1");
+        assertEquals("vault", buildConfig().storage().decorator());
+        assertEquals(Map.of("vault", Map.of("a", "1")), buildConfig().storage().settings());
+        Path memberDir = Files.createDirectory(home.resolve("member"));
+        for (String name : new String[] {"file", "other+file"}) {
+            var recorded = new MemberDescriptor(name, name, "tcp");
+            recorded.write(memberDir);
+            assertEquals(recorded, MemberDescriptor.of(buildConfig()));
+            assertEquals(Map.of(), buildConfig().storage().settings());
+        }
+    }
+
+    @Test
     void userDiscoveryMethodOverridesDefault() throws Exception {
         writeDistributionConfig("--discovery-endpoints=http://a:1", "--discovery-token=t");
         assertEquals("token", buildConfig().bootstrap().discovery());

@@ -16,8 +16,9 @@ final class DefragCommand {
                 "defrag",
                 "Defragments the storage of the etcd",
                 RequiredArguments.flags(invocation -> defrag(invocation, installation), DATA_DIR),
-                Flag.string(
-                        DATA_DIR, "Required. Defragments a data directory not in use by etcd."));
+                Flag.string(DATA_DIR, "Required. Defragments a data directory not in use by etcd."),
+                StorageFlags.SETTING,
+                StorageFlags.PLUGINS_DIR);
     }
 
     private static void defrag(Invocation invocation, Installation installation) {
@@ -27,11 +28,10 @@ final class DefragCommand {
                 ")",
                 () -> {
                     try (OfflineState state =
-                            OfflineState.open(
+                            StorageFlags.openState(
                                     SnapshotCommands.toPath(dataDir),
-                                    installation.pluginsDirectory(),
-                                    StorageFlags.defaultSettings(installation),
-                                    invocation.flags().getDuration(Etcdutl.TIMEOUT_FLAG))) {
+                                    invocation.flags(),
+                                    installation)) {
                         state.store().defragment();
                     }
                 });

@@ -24,7 +24,9 @@ final class HashKvCommand {
                 "hashkv <filename>",
                 "Prints the KV history hash of a given file",
                 RequiredArguments.exactCount(1, invocation -> printHash(invocation, installation)),
-                Flag.integer(REVISION, "maximum revision to hash (default: latest revision)"));
+                Flag.integer(REVISION, "maximum revision to hash (default: latest revision)"),
+                StorageFlags.SETTING,
+                StorageFlags.PLUGINS_DIR);
     }
 
     private static void printHash(Invocation invocation, Installation installation) {
@@ -47,11 +49,7 @@ final class HashKvCommand {
             Path dataDir, Installation installation, Invocation invocation, OutputFormat format)
             throws IOException {
         try (OfflineState state =
-                OfflineState.open(
-                        dataDir,
-                        installation.pluginsDirectory(),
-                        StorageFlags.defaultSettings(installation),
-                        invocation.flags().getDuration(Etcdutl.TIMEOUT_FLAG))) {
+                StorageFlags.openState(dataDir, invocation.flags(), installation)) {
             printHash(state.store(), invocation, format);
         }
     }

@@ -70,8 +70,8 @@ final class MigrateCommand {
                 Flag.string(
                         INTO,
                         "Copy the data to this empty data directory, using the plugins given by"
-                                + " --storage-log and --storage-state (default: unchanged), and verify"
-                                + " the copy"),
+                                + " --storage-log, --storage-state and --storage-decorator (default:"
+                                + " unchanged), and verify the copy"),
                 Flag.bool(V2_KEYS, "Copy the v2 keys to the v3 key space; the v2 keys are kept"),
                 Flag.bool(NO_TTL, "Skip keys that have a TTL (with --v2-keys)"),
                 Flag.string(
@@ -82,6 +82,7 @@ final class MigrateCommand {
                                 + " or --v2-keys)"),
                 StorageFlags.logPluginFlag(installation),
                 StorageFlags.statePluginFlag(installation),
+                StorageFlags.decoratorFlag(installation),
                 StorageFlags.SETTING,
                 StorageFlags.PLUGINS_DIR);
     }
@@ -163,11 +164,10 @@ final class MigrateCommand {
         String dataDir = invocation.flags().getString(DATA_DIR);
         OfflineErrors.runAndTranslate(() -> {
             try (OfflineState state =
-                            OfflineState.open(
+                            StorageFlags.openState(
                                     SnapshotCommands.toPath(dataDir),
-                                    installation.pluginsDirectory(),
-                                    StorageFlags.defaultSettings(installation),
-                                    invocation.flags().getDuration(Etcdutl.TIMEOUT_FLAG));
+                                    invocation.flags(),
+                                    installation);
                     ReadView view = state.store().view()) {
                 String currentVersion = new SnapshotExporter(view).storageVersion().orElse("");
                 requireSameVersion(invocation, currentVersion, targetVersion);

@@ -87,6 +87,7 @@ final class SnapshotCommands {
                                 + " otherwise)"),
                 StorageFlags.logPluginFlag(installation),
                 StorageFlags.statePluginFlag(installation),
+                StorageFlags.decoratorFlag(installation),
                 StorageFlags.SETTING,
                 StorageFlags.PLUGINS_DIR);
     }

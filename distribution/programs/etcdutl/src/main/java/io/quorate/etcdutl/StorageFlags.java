@@ -6,9 +6,11 @@ import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * The flags that select and configure storage plugins. They have the same names as the server's
@@ -25,6 +28,9 @@ import java.util.Set;
 final class StorageFlags {
     private static final String LOG_PLUGIN_FLAG = "storage-log";
     private static final String STATE_PLUGIN_FLAG = "storage-state";
+    private static final String DECORATOR_FLAG = "storage-decorator";
+    private static final Set<String> STORAGE_PLUGIN_FLAGS =
+            Set.of(LOG_PLUGIN_FLAG, STATE_PLUGIN_FLAG, DECORATOR_FLAG);
     private static final String DEFAULT_PLUGIN = "file";
 
     static final Flag SETTING =
@@ -50,6 +56,14 @@ final class StorageFlags {
         return pluginFlag(STATE_PLUGIN_FLAG, installation, "Storage plugin for the state store");
     }
 
+    static Flag decoratorFlag(Installation installation) {
+        return Flag.of(
+                DECORATOR_FLAG,
+                FlagType.STRING,
+                installation.distribution().value(DECORATOR_FLAG).orElse(""),
+                "Storage decorator, such as encryption, or none");
+    }
+
     private static Flag pluginFlag(String name, Installation installation, String usage) {
         return Flag.of(
                 name,
@@ -61,37 +75,50 @@ final class StorageFlags {
     /** Returns the configuration for a copy, which keeps the source's plugins by default. */
     static ServerConfig.Storage forCopyOf(
             MemberLayout source, FlagValues flags, Installation installation) {
-        Map<String, String> recorded = new HashMap<>(MemberDescriptor.recordedFlags(source));
-        recorded.keySet().retainAll(Set.of(LOG_PLUGIN_FLAG, STATE_PLUGIN_FLAG));
-        recorded.keySet().removeIf(flags::isSet);
-        ServerConfig.Storage selected = storageConfig(flags, installation);
-        return storageConfig(
-                recorded.getOrDefault(LOG_PLUGIN_FLAG, selected.log()),
-                recorded.getOrDefault(STATE_PLUGIN_FLAG, selected.state()),
-                flags,
-                installation);
+        Map<String, String> sourcePlugins = MemberDescriptor.recordedFlags(source);
+        Map<String, String> recorded = new HashMap<>(sourcePlugins);
+        // An empty flag does not remove a decorator; only "none" does.
+        recorded.keySet()
+                .removeIf(flag ->
+                        STORAGE_PLUGIN_FLAGS.contains(flag)
+                                && flags.isSet(flag)
+                                && !flags.getString(flag).isEmpty());
+        return forNewData(recorded, Set.copyOf(sourcePlugins.values()), flags, installation);
     }
 
-    private static ServerConfig.Storage storageConfig(FlagValues flags, Installation installation) {
-        return storageConfig(
-                Latin1Strings.decodeUtf8(flags.getString(LOG_PLUGIN_FLAG)),
-                Latin1Strings.decodeUtf8(flags.getString(STATE_PLUGIN_FLAG)),
-                flags,
-                installation);
+    /** Returns the configuration for a new data directory. */
+    static ServerConfig.Storage forNewData(FlagValues flags, Installation installation) {
+        return forNewData(Map.of(), Set.of(), flags, installation);
     }
 
     /**
-     * Returns the configuration for a new data directory. Distribution defaults for unused plugins
-     * are dropped, because they would be rejected.
+     * Builds the configuration. Distribution defaults for unused plugins are dropped, because they
+     * would be rejected.
+     *
+     * @param keptPlugins plugins that take the place of flags, by flag name
+     * @param sourcePlugins further plugins that need their settings
      */
-    static ServerConfig.Storage forNewData(FlagValues flags, Installation installation) {
-        ServerConfig.Storage storage = storageConfig(flags, installation);
-        Set<String> usedPlugins = new HashSet<>(List.of(storage.log(), storage.state()));
+    private static ServerConfig.Storage forNewData(
+            Map<String, String> keptPlugins,
+            Set<String> sourcePlugins,
+            FlagValues flags,
+            Installation installation) {
+        UnaryOperator<String> plugin =
+                flag ->
+                        keptPlugins.getOrDefault(
+                                flag, Latin1Strings.decodeUtf8(flags.getString(flag)));
+        Set<String> usedPlugins = new HashSet<>(sourcePlugins);
+        STORAGE_PLUGIN_FLAGS.forEach(flag -> usedPlugins.add(plugin.apply(flag)));
         usedPlugins.addAll(groupByPlugin(settingsFromFlags(flags)).keySet());
-        Map<String, Map<String, String>> settings = new HashMap<>(storage.settings());
+        Map<String, Map<String, String>> settings = settings(flags, installation);
         settings.keySet().retainAll(usedPlugins);
         return new ServerConfig.Storage(
-                storage.log(), storage.state(), settings, pluginsDirectory(flags, installation));
+                plugin.apply(LOG_PLUGIN_FLAG),
+                plugin.apply(STATE_PLUGIN_FLAG),
+                settings,
+                pluginsDirectory(flags, installation),
+                List.of(),
+                plugin.apply(DECORATOR_FLAG));
     }
 
     /**
@@ -99,19 +126,30 @@ final class StorageFlags {
      * because the directory records the plugins that wrote it.
      */
     static ServerConfig.Storage forExistingData(FlagValues flags, Installation installation) {
-        return storageConfig(DEFAULT_PLUGIN, DEFAULT_PLUGIN, flags, installation);
+        return new ServerConfig.Storage(
+                DEFAULT_PLUGIN,
+                DEFAULT_PLUGIN,
+                settings(flags, installation),
+                pluginsDirectory(flags, installation));
     }
 
-    private static ServerConfig.Storage storageConfig(
-            String logPlugin, String statePlugin, FlagValues flags, Installation installation) {
+    /** Opens the state store of a stopped member with the plugins that wrote it. */
+    static OfflineState openState(Path dataDir, FlagValues flags, Installation installation)
+            throws IOException {
+        return OfflineState.open(
+                dataDir,
+                pluginsDirectory(flags, installation),
+                settings(flags, installation),
+                flags.getDuration(Etcdutl.TIMEOUT_FLAG));
+    }
+
+    /** Returns the distribution's default settings, overridden by the flags. */
+    private static Map<String, Map<String, String>> settings(
+            FlagValues flags, Installation installation) {
         List<String> settings =
                 new ArrayList<>(installation.distribution().defaultValues(SETTING.name()));
         settings.addAll(settingsFromFlags(flags));
-        return new ServerConfig.Storage(
-                logPlugin,
-                statePlugin,
-                groupByPlugin(settings),
-                pluginsDirectory(flags, installation));
+        return groupByPlugin(settings);
     }
 
     private static Optional<Path> pluginsDirectory(FlagValues flags, Installation installation) {
@@ -123,13 +161,6 @@ final class StorageFlags {
 
     private static List<String> settingsFromFlags(FlagValues flags) {
         return flags.getList(SETTING.name()).stream().map(Latin1Strings::decodeUtf8).toList();
-    }
-
-    /**
-     * Returns the distribution's default settings, for commands without {@code --storage-setting}.
-     */
-    static Map<String, Map<String, String>> defaultSettings(Installation installation) {
-        return groupByPlugin(installation.distribution().defaultValues(SETTING.name()));
     }
 
     /** Groups {@code PLUGIN.NAME=VALUE} entries by plugin. The last value of a setting wins. */

@@ -58,6 +58,8 @@ final class ConfigLogFields {
                         config.storage().log(),
                         "storage-state",
                         config.storage().state(),
+                        "storage-decorator",
+                        config.storage().decorator(),
                         "heartbeat-interval",
                         raft.heartbeat(),
                         "election-timeout",

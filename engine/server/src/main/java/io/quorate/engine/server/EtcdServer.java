@@ -15,9 +15,11 @@ import io.quorate.engine.server.network.ClientListeners;
 import io.quorate.engine.server.network.ClientSockets;
 import io.quorate.engine.server.network.PeerHttpServer;
 import io.quorate.engine.server.network.PeerNetwork;
+import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.process.MemoryLock;
 import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.DecoratorCheck;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberLock;
@@ -150,7 +152,7 @@ public final class EtcdServer implements AutoCloseable {
         component.tls();
         if (config.hostOptions().lockMemory()) MemoryLock.lock();
         checkListenAddresses(config);
-        StartException.wrapConfigErrors(component::plugins);
+        StartException.wrapConfigErrors(() -> checkPlugins(config, component));
         component.extensions();
         ConfigLogFields.logStartup(config, directory.isNew(), component.initialMembership());
         ConfigLogFields.logMemoryBudget(config, component.memory());
@@ -183,6 +185,12 @@ public final class EtcdServer implements AutoCloseable {
         server.lifecycle.whenRemoved(
                 () -> Thread.ofPlatform().name("stop-removed-member").start(server::close));
         return server;
+    }
+
+    private static PluginRegistry checkPlugins(ServerConfig config, ServerComponent component) {
+        PluginRegistry plugins = component.plugins();
+        DecoratorCheck.requireUsable(config, plugins);
+        return plugins;
     }
 
     private static void checkListenAddresses(ServerConfig config) {

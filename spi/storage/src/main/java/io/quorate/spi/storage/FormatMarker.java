@@ -126,7 +126,8 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
     }
 
     private String serialize() {
-        return SmallFiles.withChecksum("plugin=" + plugin + "\npart=" + partName(part) + "\nformat=" + format + "\n");
+        return SmallFiles.withChecksum(
+                "plugin=" + plugin + "\npart=" + partName(part) + "\nformat=" + format + "\n");
     }
 
     private static String describe(StorageProvider.Part part) {

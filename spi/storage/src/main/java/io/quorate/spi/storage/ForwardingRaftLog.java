@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A {@link RaftLog} decorator that forwards every call to a delegate. Subclasses override
  * individual methods, for example to add metrics, delays or faults. Methods that are added to
- * {@link RaftLog} in later versions are forwarded too, so a subclass must not transform data;
- * see {@link RaftLogDecorator}.
+ * {@link RaftLog} in later versions are forwarded too, so a subclass must not transform data; see
+ * {@link RaftLogDecorator}.
  */
 @Stable(since = "1.0")
 public abstract class ForwardingRaftLog implements RaftLog {

@@ -3,12 +3,14 @@ package io.quorate.spi.storage;
 import io.quorate.spi.plugin.Stable;
 
 /**
- * The base class of the state store that a {@link StorageDecorator} returns. It forwards the methods that
- * carry no records, and leaves {@link #commit}, {@link #view} and {@link #beginInstall} to the subclass.
+ * The base class of the state store that a {@link StorageDecorator} returns. It forwards the
+ * methods that carry no records, and leaves {@link #commit}, {@link #view} and {@link
+ * #beginInstall} to the subclass.
  *
- * <p>Unlike {@link StateStoreDecorator}, it never forwards a method that carries data, including one that a later
- * version adds to {@link StateStore}. Such a method keeps its default implementation, which calls the
- * decorated methods, so data cannot bypass a decorator that was built for an earlier version.
+ * <p>Unlike {@link StateStoreDecorator}, it never forwards a method that carries data, including
+ * one that a later version adds to {@link StateStore}. Such a method keeps its default
+ * implementation, which calls the decorated methods, so data cannot bypass a decorator that was
+ * built for an earlier version.
  */
 @Stable(since = "1.0")
 public abstract class StateStoreDecorator implements StateStore {

@@ -1,5 +1,7 @@
 package io.quorate.spi.storage;
 
+import java.util.Set;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import org.junit.jupiter.api.Test;
@@ -28,6 +30,19 @@ class ForwardingTest {
     void forwardsEveryStateStoreMethod() throws ReflectiveOperationException {
         assertForwardsAllMethods(
                 StateStore.class, new ForwardingStateStore(recordingProxy(StateStore.class)) {});
+    }
+
+    /** A method that could carry entries or records must be left to the decorator. */
+    @Test
+    void storageDecoratorsForwardNoMethodThatCarriesData() {
+        Set<Class<?>> harmless = Set.of(void.class, long.class, HardState.class, LogIdentity.class, LogPosition.class);
+        for (Class<?> base : List.of(RaftLogDecorator.class, StateStoreDecorator.class)) {
+            assertEquals(Object.class, base.getSuperclass());
+            for (Method method : base.getDeclaredMethods()) {
+                if (method.isSynthetic() || method.getName().equals("delegate")) continue;
+                assertTrue(harmless.contains(method.getReturnType()) && harmless.containsAll(List.of(method.getParameterTypes())), method::toString);
+            }
+        }
     }
 
     private <T> T recordingProxy(Class<T> type) {

@@ -98,7 +98,8 @@ public final class DistributionDefaults {
         return switch (flag) {
             case "storage-setting" ->
                     plugin.equals(values.string("storage-log"))
-                            || plugin.equals(values.string("storage-state"));
+                            || plugin.equals(values.string("storage-state"))
+                            || plugin.equals(values.string("storage-decorator"));
             case "authentication-setting" -> values.list("authentication-plugin").contains(plugin);
             case "transport-setting" -> plugin.equals(values.string("transport"));
             case "audit-setting" -> plugin.equals(values.string("audit-plugin"));

@@ -645,7 +645,8 @@ public final class ServerConfigFactory {
                 values.string("storage-state"),
                 settings,
                 pluginsDirectory(values, home),
-                values.list("plugins"));
+                values.list("plugins"),
+                values.string("storage-decorator"));
     }
 
     /**

@@ -32,6 +32,16 @@ final class PluginFlags {
                             "A member with data keeps its plugin if the flag is omitted, and"
                                     + " converts the data if the flag names another."),
                     ServerFlag.of(
+                            "storage-decorator",
+                            Section.STORAGE,
+                            Type.STRING,
+                            "",
+                            "",
+                            Support.SUPPORTED,
+                            "Plugin that wraps the Raft log and the state store, for example encryption.",
+                            "A member with data keeps its decorator if the flag is omitted, and converts"
+                                    + " the data if the flag names another, or none."),
+                    ServerFlag.of(
                             "storage-setting",
                             Section.STORAGE,
                             Type.SETTINGS,

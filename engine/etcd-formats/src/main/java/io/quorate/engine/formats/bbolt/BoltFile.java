@@ -45,12 +45,20 @@ public final class BoltFile implements AutoCloseable {
 
     private final Path path;
     private final FileChannel channel;
+    private final Decryptor decryptor;
     private final long size;
     private final boolean hasDigest;
     private final MetaPage meta;
 
-    private BoltFile(Path path, FileChannel channel) throws IOException {
+    /** Decrypts what is read from a file whose encryption preserves lengths. Thread-safe. */
+    public interface Decryptor {
+        /** Decrypts the first {@code length} bytes in place; they were read at {@code position}. */
+        void decrypt(byte[] bytes, int length, long position);
+    }
+
+    private BoltFile(Path path, FileChannel channel, Decryptor decryptor) throws IOException {
         this.path = path;
+        this.decryptor = decryptor;
         this.channel = channel;
         this.size = channel.size();
         this.hasDigest = size % DIGEST_MODULUS == DIGEST_BYTES;
@@ -74,9 +82,14 @@ public final class BoltFile implements AutoCloseable {
      * @throws StorageException.CorruptionException if it is truncated or has no valid meta page
      */
     public static BoltFile open(Path path) throws IOException {
+        return open(path, (bytes, length, position) -> {});
+    }
+
+    /** Like {@link #open(Path)}, for an encrypted file. */
+    public static BoltFile open(Path path, Decryptor decryptor) throws IOException {
         FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
         try {
-            return new BoltFile(path, channel);
+            return new BoltFile(path, channel, decryptor);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -249,6 +262,7 @@ public final class BoltFile implements AutoCloseable {
                     throw corruptFile("was truncated while it was being read");
                 }
             }
+            decryptor.decrypt(buffer.array(), buffer.limit(), offset);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read " + path + ": " + e.getMessage(), e);
         }

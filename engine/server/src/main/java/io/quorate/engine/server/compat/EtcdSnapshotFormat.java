@@ -23,15 +23,12 @@ import io.quorate.spi.storage.SnapshotInstaller;
 
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -78,24 +75,21 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
         }
         // With a file, the copy of the v2 store and its JSON are never in memory together.
         Path jsonFile = incomingFile.resolveSibling(incomingFile.getFileName() + ".v2.tmp");
-        createPrivateFile(jsonFile);
-        try {
-            writeJson(view, membership, jsonFile);
-            return readInChunks(jsonFile);
+        try (var file = ScratchFile.write(jsonFile, out -> writeJson(view, membership, out))) {
+            return file.readAllBytes();
         } catch (UncheckedIOException e) {
             throw e.getCause();
-        } finally {
-            Files.deleteIfExists(jsonFile);
         }
     }
 
-    private void writeJson(ReadView view, EtcdMembership membership, Path file) throws IOException {
+    private void writeJson(ReadView view, EtcdMembership membership, OutputStream file)
+            throws IOException {
         var loader = new V2StoreLoader();
         load(view, Keyspaces.V2_NODES, V2RecordSink.Table.NODES, loader);
         load(view, Keyspaces.V2_EVENTS, V2RecordSink.Table.EVENTS, loader);
         // Escapes and repeated paths can make the JSON much larger than the store.
         try (var out =
-                new FilterOutputStream(Files.newOutputStream(file)) {
+                new FilterOutputStream(file) {
                     private long jsonBytes;
 
                     @Override
@@ -128,25 +122,6 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
                                 .formatted(availableBytes >> 20)));
     }
 
-    /** {@link Files#readAllBytes} would also allocate a direct buffer of the size of the file. */
-    private static byte[] readInChunks(Path file) throws IOException {
-        byte[] bytes = new byte[Math.toIntExact(Files.size(file))];
-        try (var in = new DataInputStream(Files.newInputStream(file))) {
-            for (int offset = 0; offset < bytes.length; offset += BUFFER_BYTES) {
-                in.readFully(bytes, offset, Math.min(BUFFER_BYTES, bytes.length - offset));
-            }
-        }
-        return bytes;
-    }
-
-    private static void createPrivateFile(Path file) throws IOException {
-        Files.createDirectories(file.getParent());
-        Files.deleteIfExists(file);
-        Files.createFile(
-                file,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    }
-
     @Override
     public void write(ReadView view, OutputStream body) throws IOException {
         OutputStream out = new BufferedOutputStream(body, BUFFER_BYTES);
@@ -164,20 +139,13 @@ public final class EtcdSnapshotFormat implements SnapshotFormat {
     @Override
     public void read(Snapshot snapshot, InputStream body, SnapshotInstaller installer)
             throws IOException {
-        createPrivateFile(incomingFile);
-        try {
-            try (OutputStream out = Files.newOutputStream(incomingFile)) {
-                body.transferTo(out);
-            }
-            try (BoltFile file = BoltFile.open(incomingFile)) {
-                install(snapshot, file, installer);
-            }
+        try (ScratchFile received = ScratchFile.write(incomingFile, body::transferTo);
+                BoltFile file = received.openBoltFile()) {
+            install(snapshot, file, installer);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } catch (IllegalArgumentException e) {
             throw new IOException("not a valid snapshot of etcd 3.5 to 3.7: " + e.getMessage(), e);
-        } finally {
-            Files.deleteIfExists(incomingFile);
         }
     }
 

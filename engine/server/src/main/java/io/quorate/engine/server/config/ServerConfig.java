@@ -619,19 +619,25 @@ public record ServerConfig(
      * @param settings storage settings, by plugin name
      * @param plugins the directory with one subdirectory per additional plugin
      * @param required plugins that must be installed, as {@code name} or {@code name:version}
+     * @param decorator the name of the storage decorator. If empty, decorated data is rejected;
+     *     {@link #NO_DECORATOR} converts it
      */
     public record Storage(
             String log,
             String state,
             Map<String, Map<String, String>> settings,
             Optional<Path> plugins,
-            List<String> required) {
+            List<String> required,
+            String decorator) {
+        /** The decorator name that explicitly removes a member's decorator. */
+        public static final String NO_DECORATOR = "none";
+
         public Storage(
                 String log,
                 String state,
                 Map<String, Map<String, String>> settings,
                 Optional<Path> plugins) {
-            this(log, state, settings, plugins, List.of());
+            this(log, state, settings, plugins, List.of(), "");
         }
 
         public Storage {

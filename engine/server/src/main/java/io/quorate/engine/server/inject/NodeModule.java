@@ -23,6 +23,7 @@ import io.quorate.engine.server.offline.BackendChange;
 import io.quorate.engine.server.plugin.AuthenticationPluginsFactory;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.DecoratorCheck;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.spi.storage.StorageProvider;
@@ -52,6 +53,7 @@ final class NodeModule {
             ServerLifecycle lifecycle) {
         Takeover.runIfNeeded(config, plugins, memory);
         BackendChange.runIfNeeded(config, plugins);
+        DecoratorCheck.warnAboutOldFiles(config);
         return Stores.open(
                 config.storage(),
                 directory,

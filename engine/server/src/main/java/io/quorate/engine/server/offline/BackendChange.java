@@ -7,6 +7,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.engine.server.storage.DiskSpace;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
@@ -28,7 +29,8 @@ import java.util.Optional;
 
 /**
  * Converts the stores of a starting member in place, if its configuration selects other storage
- * plugins than those that wrote them. A store is replaced only after its copy has been verified.
+ * plugins than those that wrote them, or if their decorator finds them outdated. A store is
+ * replaced only after its copy has been verified.
  */
 public final class BackendChange {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
@@ -62,16 +64,16 @@ public final class BackendChange {
         Optional<String> state = MemberLayout.pluginOf(layout.stateDir());
         // Stores.open rejects a missing store, and a plugin that would not persist the data.
         if (log.isEmpty() || state.isEmpty() || !Stores.isDurable(target, plugins)) return;
-        boolean changesLog = !log.get().equals(target.log());
-        boolean changesState = !state.get().equals(target.state());
+        boolean changesLog = differs(log.get(), layout.logDir(), Part.LOG, target, plugins);
+        boolean changesState = differs(state.get(), layout.stateDir(), Part.STATE, target, plugins);
         if (!changesLog && !changesState) return;
         Stores.rejectUnusedSettings(target, plugins);
         Map<String, Object> fields =
                 LogFields.of(
                         "from-storage-log", log.get(),
                         "from-storage-state", state.get(),
-                        "storage-log", target.log(),
-                        "storage-state", target.state());
+                        "storage-log", StorageName.of(target, Part.LOG).toString(),
+                        "storage-state", StorageName.of(target, Part.STATE).toString());
         LOG.log(INFO, "changing storage backend", fields);
         try (var stores = new OfflineStores(target, plugins)) {
             List<Path> kept = new BackendChange(config, stores, changesLog, changesState).run();
@@ -81,6 +83,16 @@ public final class BackendChange {
                     "cannot change the storage backend of " + config.dataDir(), e);
         }
         LOG.log(INFO, "changed storage backend", fields);
+    }
+
+    private static boolean differs(
+            String recorded,
+            Path directory,
+            Part part,
+            ServerConfig.Storage target,
+            PluginRegistry plugins) {
+        StoragePlugin selected = Stores.selectedPlugin(target, plugins, part);
+        return !recorded.equals(selected.name()) || selected.needsRewrite(directory, part);
     }
 
     private List<Path> run() throws IOException {
@@ -108,14 +120,14 @@ public final class BackendChange {
     }
 
     private void copy(RaftLog log, Path directory) {
-        StoragePlugin plugin = stores.requireDurablePlugin(config.storage().log(), Part.LOG);
+        StoragePlugin plugin = stores.requireDurablePlugin(Part.LOG);
         var progress = new Progress("converting Raft log", 2 * (log.lastIndex() - log.baseIndex()));
         StorageMigration.copyAndVerify(
                 log, () -> stores.openLog(plugin, directory), progress::advance);
     }
 
     private void copy(StateStore state, Path directory) {
-        StoragePlugin plugin = stores.requireDurablePlugin(config.storage().state(), Part.STATE);
+        StoragePlugin plugin = stores.requireDurablePlugin(Part.STATE);
         var progress = new Progress("converting state store", 2 * state.sizeInUse());
         StorageMigration.copyAndVerify(
                 state, () -> stores.openState(plugin, directory), progress::advance);

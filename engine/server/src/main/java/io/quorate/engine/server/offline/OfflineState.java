@@ -5,6 +5,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.FormatMarker;
@@ -43,8 +44,8 @@ public final class OfflineState implements AutoCloseable {
      * Opens the state store of a data directory.
      *
      * @param plugins the directory of additional plugins
-     * @param settings plugin settings by plugin name; only those of the plugin that wrote the state
-     *     store are used
+     * @param settings plugin settings by plugin name; only those of the plugins that wrote the
+     *     state store are used
      * @param lockTimeout how long to wait for a running member to release the directory; zero waits
      *     indefinitely
      * @throws ConfigException if the directory has no state store or its plugin is not installed
@@ -70,10 +71,10 @@ public final class OfflineState implements AutoCloseable {
                                                 + " has no STAMP file to identify its storage"
                                                 + " plugin; start the member once, or restore it"
                                                 + " from a snapshot"));
+        StorageName name = StorageName.parse(marker.plugin());
+        var storage = new ServerConfig.Storage(name.backend(), name.backend(), settings, plugins);
         StoragePlugin plugin =
-                PluginRegistry.load(plugins).findStoragePlugin(marker.plugin(), Part.STATE);
-        ServerConfig.Storage storage =
-                new ServerConfig.Storage(marker.plugin(), marker.plugin(), settings, plugins);
+                PluginRegistry.load(plugins).findStoragePlugin(name, Part.STATE, storage);
         ExecutorService backgroundExecutor =
                 Executors.newCachedThreadPool(
                         Thread.ofPlatform().daemon().name("storage-background-", 0).factory());

@@ -5,6 +5,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.NioFileIo;
@@ -57,7 +58,7 @@ final class OfflineStores implements AutoCloseable {
                                                 + " plugin; check --data-dir, and --wal-dir if the"
                                                 + " log is stored separately"));
         try {
-            return plugins.findStoragePlugin(marker.plugin(), part);
+            return plugins.findStoragePlugin(StorageName.parse(marker.plugin()), part, storage);
         } catch (ConfigException e) {
             throw new ConfigException(
                     "cannot read %s without the plugin that wrote it: %s"
@@ -67,15 +68,22 @@ final class OfflineStores implements AutoCloseable {
     }
 
     /**
-     * Returns a plugin that persists its data.
+     * Returns the selected plugin for a part, which must persist its data.
      *
      * @throws ConfigException if it is not installed or not durable
      */
-    StoragePlugin requireDurablePlugin(String name, Part part) {
-        StoragePlugin plugin = plugins.findStoragePlugin(name, part);
+    StoragePlugin requireDurablePlugin(Part part) {
+        StoragePlugin plugin = Stores.selectedPlugin(storage, plugins, part);
         if (plugin.provider().capabilities().durable()) return plugin;
         throw new ConfigException(
-                "storage plugin \"" + name + "\" does not persist data; choose a durable plugin");
+                "storage plugin \""
+                        + plugin.name()
+                        + "\" does not persist data; choose a durable plugin");
+    }
+
+    /** Rejects the settings of a storage decorator that the target would silently not use. */
+    void rejectUnselectedDecorator() {
+        Stores.rejectUnselectedDecorator(storage, plugins);
     }
 
     RaftLog openLog(StoragePlugin plugin, Path directory) {

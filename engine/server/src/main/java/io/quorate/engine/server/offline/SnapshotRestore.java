@@ -15,6 +15,7 @@ import io.quorate.engine.formats.datadir.EtcdDataDirectory;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.compat.ScratchFile;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
@@ -152,12 +153,10 @@ public final class SnapshotRestore {
                 return;
             }
             Optional<Path> sourceDir = dataDirWithoutDatabase(request.snapshot);
-            Path snapshot =
+            try (BoltFile file =
                     sourceDir.isPresent()
                             ? export(sourceDir.get(), target.scratchPath())
-                            : request.snapshot;
-            // An exported file stays readable after the restore has unlinked it.
-            try (BoltFile file = BoltFile.open(snapshot)) {
+                            : BoltFile.open(request.snapshot)) {
                 if (sourceDir.isEmpty()) checkDigest(file);
                 restore(plugins, target, file, members, Optional.empty(), List.of());
             }
@@ -175,21 +174,27 @@ public final class SnapshotRestore {
                 .filter(dataDir -> Files.isDirectory(ServerConfig.stateDir(dataDir)));
     }
 
-    /** Writes a snapshot file of a stopped member, including the entries it has not applied. */
-    private Path export(Path dataDir, Path scratch) throws IOException {
+    /** Returns a snapshot of a stopped member, including the entries it has not applied. */
+    private BoltFile export(Path dataDir, Path scratch) throws IOException {
         ServerConfig.Storage storage = request.storage;
         MemberBackup.run(
                 new MemberBackup.Request(
                         dataDir, Optional.empty(), scratch, Optional.empty(), true, storage));
-        Path file = scratch.resolve("db");
+
         try (var copy =
                         OfflineState.open(
                                 scratch, storage.plugins(), storage.settings(), Duration.ZERO);
                 ReadView view = copy.store().view();
-                OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
-            BoltWriter.plan(new SnapshotExporter(view)).writeTo(out);
+                ScratchFile file =
+                        ScratchFile.write(scratch.resolve("db"), out -> export(view, out))) {
+            return file.openBoltFile();
         }
-        return file;
+    }
+
+    private static void export(ReadView view, OutputStream file) throws IOException {
+        OutputStream out = new BufferedOutputStream(file);
+        BoltWriter.plan(new SnapshotExporter(view)).writeTo(out);
+        out.flush();
     }
 
     /**
@@ -327,8 +332,9 @@ public final class SnapshotRestore {
 
     private PluginRegistry loadPlugins() {
         PluginRegistry plugins = PluginRegistry.load(request.storage.plugins());
-        checkDurable(plugins.findStoragePlugin(request.storage.log(), Part.LOG));
-        checkDurable(plugins.findStoragePlugin(request.storage.state(), Part.STATE));
+        checkDurable(Stores.selectedPlugin(request.storage, plugins, Part.LOG));
+        checkDurable(Stores.selectedPlugin(request.storage, plugins, Part.STATE));
+        Stores.rejectUnselectedDecorator(request.storage, plugins);
         return plugins;
     }
 

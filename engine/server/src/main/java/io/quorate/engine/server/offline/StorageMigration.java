@@ -98,9 +98,9 @@ public final class StorageMigration {
         Path sourceStateDir = source.stateDir();
         StoragePlugin sourceLogPlugin = stores.detectPlugin(sourceLogDir, Part.LOG);
         StoragePlugin sourceStatePlugin = stores.detectPlugin(sourceStateDir, Part.STATE);
-        StoragePlugin targetLogPlugin = stores.requireDurablePlugin(request.to.log(), Part.LOG);
-        StoragePlugin targetStatePlugin =
-                stores.requireDurablePlugin(request.to.state(), Part.STATE);
+        StoragePlugin targetLogPlugin = stores.requireDurablePlugin(Part.LOG);
+        StoragePlugin targetStatePlugin = stores.requireDurablePlugin(Part.STATE);
+        stores.rejectUnselectedDecorator();
         // The source log and state stay locked until the end, so that the old member cannot start.
         try (var target = StagedDataDirectory.acquire(request.into, Optional.empty());
                 RaftLog log = stores.openLog(sourceLogPlugin, sourceLogDir);
@@ -117,9 +117,7 @@ public final class StorageMigration {
             Optional<String> transport =
                     MemberDescriptor.read(source).map(MemberDescriptor::transport);
             if (transport.isPresent()) {
-                target.describe(
-                        new MemberDescriptor(
-                                request.to.log(), request.to.state(), transport.get()));
+                target.describe(MemberDescriptor.of(request.to, transport.get()));
             }
             target.commit();
             return new Result(stateDigest.count, logDigest.count, stateDigest.hex, logDigest.hex);

@@ -4,6 +4,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Plugin;
+import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.transport.TransportException;
 
@@ -43,13 +44,30 @@ public final class PluginCalls {
     }
 
     /**
+     * Runs a call whose {@link IllegalArgumentException} reports a bad setting to the operator.
+     *
+     * @throws ConfigException if the plugin rejects a setting or fails unexpectedly
+     */
+    static <T> T configure(String kind, Plugin plugin, Supplier<T> call) {
+        try {
+            return Objects.requireNonNull(call.get(), "it returned null");
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
+        } catch (Throwable e) {
+            throw pluginFailure(kind, plugin, "read its settings", e);
+        }
+    }
+
+    /**
      * Returns whether an exception is a {@code Settings} validation error for this plugin, based on
      * its message.
      */
     private static boolean isSettingsError(Throwable thrown, Plugin plugin) {
+        // A decorated store passes its settings to the backend.
+        String name = StorageName.parse(plugin.name()).backend();
         return thrown instanceof IllegalArgumentException
                 && thrown.getMessage() != null
-                && Pattern.compile(" " + Pattern.quote(plugin.name()) + "(:| has no) setting ")
+                && Pattern.compile(" " + Pattern.quote(name) + "(:| has no) setting ")
                         .matcher(thrown.getMessage())
                         .find();
     }
@@ -60,7 +78,11 @@ public final class PluginCalls {
                 System.Logger.Level.DEBUG,
                 "plugin failed",
                 LogFields.of("plugin", plugin.name(), "stacktrace", stackTrace(thrown)));
-        PluginOrigin origin = PluginOrigin.of(plugin.getClass());
+        PluginOrigin origin =
+                PluginOrigin.of(
+                        plugin instanceof DecoratedStorageProvider decorated
+                                ? decorated.decorator().getClass()
+                                : plugin.getClass());
         return new ConfigException(
                 "%s plugin \"%s\" (version %s, %s) cannot %s: %s; %s"
                         .formatted(

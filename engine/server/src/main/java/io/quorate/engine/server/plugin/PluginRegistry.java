@@ -2,12 +2,19 @@ package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.audit.AuditProvider;
 import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.plugin.Plugin;
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.DecoratedStorageProvider;
+import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageDecorator;
+import io.quorate.spi.storage.StorageDecoratorProvider;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
@@ -41,6 +48,12 @@ public final class PluginRegistry {
                     StorageProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(StorageProvider.SPI_MAJOR, StorageProvider.SPI_MINOR));
+    private final PluginCatalog<StorageDecoratorProvider> decoratorCatalog =
+            new PluginCatalog<>(
+                    "storage decorator",
+                    StorageDecoratorProvider.class,
+                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                    new SpiVersion(StorageProvider.SPI_MAJOR, StorageProvider.SPI_MINOR));
     private final PluginCatalog<TransportProvider> transportCatalog =
             new PluginCatalog<>(
                     "transport",
@@ -69,6 +82,7 @@ public final class PluginRegistry {
     private final List<PluginCatalog<?>> catalogs =
             List.of(
                     storageCatalog,
+                    decoratorCatalog,
                     transportCatalog,
                     discoveryCatalog,
                     auditCatalog,
@@ -146,7 +160,12 @@ public final class PluginRegistry {
                                         storageCatalog.kindName() + " (" + plugin.partNames() + ")",
                                         plugin.provider()));
         Stream<PluginInfo> others =
-                Stream.of(transportCatalog, discoveryCatalog, auditCatalog, authenticationCatalog)
+                Stream.of(
+                                decoratorCatalog,
+                                transportCatalog,
+                                discoveryCatalog,
+                                auditCatalog,
+                                authenticationCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
                                         .map(plugin -> PluginInfo.of(kind.kindName(), plugin)));
@@ -210,6 +229,40 @@ public final class PluginRegistry {
                         + "\""
                         + suggestion
                         + installedSummary);
+    }
+
+    /**
+     * Returns a storage plugin, combined with its decorator if the name has one.
+     *
+     * @param config provides the decorator's settings
+     * @throws ConfigException if a plugin is not installed, or the decorator rejects its settings
+     */
+    public StoragePlugin findStoragePlugin(
+            StorageName name, Part part, ServerConfig.Storage config) {
+        StoragePlugin backend = findStoragePlugin(name.backend(), part);
+        if (!name.isDecorated()) return backend;
+        StorageDecoratorProvider provider = decoratorCatalog.find(name.decorator());
+        Settings settings =
+                new Settings(
+                        "storage decorator " + provider.name(),
+                        config.settings().getOrDefault(provider.name(), Map.of()));
+        StorageDecorator decorator =
+                PluginCalls.configure(
+                        decoratorCatalog.kindName(), provider, () -> provider.create(settings));
+        PluginOrigin origin = PluginOrigin.of(provider.getClass());
+        return new StoragePlugin(
+                new DecoratedStorageProvider(
+                        provider.name(),
+                        decorator,
+                        backend.provider(),
+                        Keyspaces::hasUserDataInKeys),
+                origin.version(),
+                origin.location());
+    }
+
+    /** Returns whether a storage decorator of this name is installed. */
+    public boolean hasStorageDecorator(String name) {
+        return decoratorCatalog.all().stream().anyMatch(plugin -> plugin.name().equals(name));
     }
 
     /**
@@ -291,7 +344,7 @@ public final class PluginRegistry {
     }
 
     /**
-     * A storage plugin and its origin.
+     * A storage plugin and its origin, which for a decorated backend is that of the decorator.
      *
      * @param version the module version, or {@code unknown}
      * @param location the path of the jar or class directory
@@ -312,6 +365,21 @@ public final class PluginRegistry {
                     .map(part -> part.name().toLowerCase(Locale.ROOT))
                     .sorted()
                     .collect(Collectors.joining(", "));
+        }
+
+        /**
+         * Returns whether the decorator, if any, finds the store in a directory outdated. Modifies
+         * nothing.
+         *
+         * @throws io.quorate.spi.storage.StorageException if the decorator cannot read the store
+         */
+        public boolean needsRewrite(Path directory, Part part) {
+            return provider instanceof DecoratedStorageProvider decorated
+                    && PluginCalls.run(
+                            "storage",
+                            provider,
+                            "check " + directory,
+                            () -> decorated.needsRewrite(new NioFileIo(), directory, part));
         }
 
         /**

@@ -3,7 +3,9 @@ package io.quorate.engine.server.storage;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,8 +24,8 @@ import java.util.Optional;
  *
  * <p>Format 1 has no descriptor. Format 2 adds it and {@link EtcdGuard}.
  *
- * @param log the storage plugin of the Raft log
- * @param state the storage plugin of the state store
+ * @param log the {@link StorageName} of the Raft log
+ * @param state the {@link StorageName} of the state store
  * @param transport the peer transport plugin
  */
 public record MemberDescriptor(String log, String state, String transport) {
@@ -36,13 +38,21 @@ public record MemberDescriptor(String log, String state, String transport) {
     private static final String FORMAT_KEY = "format";
     private static final String LOG_KEY = "storage-log";
     private static final String STATE_KEY = "storage-state";
+    private static final String DECORATOR_FLAG = "storage-decorator";
     private static final String TRANSPORT_KEY = "transport";
     private static final int MAX_BYTES = 64 << 10;
 
     /** Returns the plugins that a configuration selects. */
     public static MemberDescriptor of(ServerConfig config) {
+        return of(config.storage(), config.cluster().transport());
+    }
+
+    /** Returns the selected storage plugins with the given transport. */
+    public static MemberDescriptor of(ServerConfig.Storage storage, String transport) {
         return new MemberDescriptor(
-                config.storage().log(), config.storage().state(), config.cluster().transport());
+                StorageName.of(storage, Part.LOG).toString(),
+                StorageName.of(storage, Part.STATE).toString(),
+                transport);
     }
 
     /**
@@ -70,11 +80,26 @@ public record MemberDescriptor(String log, String state, String transport) {
     public static Map<String, String> recordedFlags(MemberLayout layout) {
         Map<String, String> flags = new LinkedHashMap<>();
         read(layout).ifPresent(descriptor -> flags.putAll(descriptor.flags()));
-        if (MemberReplacement.isPending(layout)) return flags;
+        if (MemberReplacement.isPending(layout)) return separateDecorator(flags);
         // The stores' own markers also cover format 1, and stores that were moved by hand.
         MemberLayout.pluginOf(layout.logDir()).ifPresent(name -> flags.put(LOG_KEY, name));
         MemberLayout.pluginOf(layout.stateDir()).ifPresent(name -> flags.put(STATE_KEY, name));
         if (layout.isEtcdFormat()) flags.put(TRANSPORT_KEY, ETCD_TRANSPORT);
+        return separateDecorator(flags);
+    }
+
+    /**
+     * Moves the decorator from the storage names to its own flag, which is empty for plain data.
+     */
+    private static Map<String, String> separateDecorator(Map<String, String> flags) {
+        for (String key : List.of(LOG_KEY, STATE_KEY)) {
+            String recorded = flags.get(key);
+            if (recorded == null) continue;
+            StorageName name = StorageName.parse(recorded);
+            flags.put(key, name.backend());
+            if (name.isDecorated()) flags.put(DECORATOR_FLAG, name.decorator());
+            else flags.putIfAbsent(DECORATOR_FLAG, "");
+        }
         return flags;
     }
 

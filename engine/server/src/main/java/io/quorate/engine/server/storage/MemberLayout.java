@@ -1,6 +1,7 @@
 package io.quorate.engine.server.storage;
 
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageException;
@@ -134,8 +135,12 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
      * a store can create files, even if the caller only reads.
      */
     public void inheritOwnerOfStores() throws IOException {
-        for (Path directory : List.of(logDir(), stateDir())) {
-            for (String name : listData(directory)) inheritOwner(directory.resolve(name));
+        for (Path store : List.of(logDir(), stateDir())) {
+            Path decorated = store.resolve(DecoratedStorageProvider.BACKEND_DIRECTORY);
+            for (Path directory : List.of(store, decorated)) {
+                if (!Files.isDirectory(directory)) continue;
+                for (String name : listData(directory)) inheritOwner(directory.resolve(name));
+            }
         }
     }
 

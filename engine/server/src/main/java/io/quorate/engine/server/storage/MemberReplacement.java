@@ -318,10 +318,14 @@ public final class MemberReplacement implements AutoCloseable {
 
     /** Returns whether a name in one of the member's directories belongs to a replacement. */
     static boolean isReserved(String name) {
-        return name.equals(STAGED) || name.equals(INCOMING) || name.matches(BACKUP_PATTERN);
+        return name.equals(STAGED) || name.equals(INCOMING) || isBackup(name);
     }
 
-    private static List<Path> directories(MemberLayout layout) {
+    static boolean isBackup(String name) {
+        return name.matches(BACKUP_PATTERN);
+    }
+
+    static List<Path> directories(MemberLayout layout) {
         Path log = ServerConfig.logDir(layout.dataDir());
         return Stream.of(layout.snapDir(), layout.walDir(), log, layout.stateDir())
                 .map(MemberLayout::canonical)

@@ -7,6 +7,7 @@ import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.FormatMarker;
@@ -73,8 +74,8 @@ public final class Stores implements AutoCloseable {
             MemoryBudget memory,
             ObjLongConsumer<StorageEnv.Timing> timingObserver,
             Consumer<StorageException> failureHandler) {
-        StoragePlugin logPlugin = plugins.findStoragePlugin(config.log(), Part.LOG);
-        StoragePlugin statePlugin = plugins.findStoragePlugin(config.state(), Part.STATE);
+        StoragePlugin logPlugin = selectedPlugin(config, plugins, Part.LOG);
+        StoragePlugin statePlugin = selectedPlugin(config, plugins, Part.STATE);
         rejectUnusedSettings(config, plugins);
         checkNonDurablePlugin(logPlugin, Part.LOG, directory.logDir());
         checkNonDurablePlugin(statePlugin, Part.STATE, directory.stateDir());
@@ -133,6 +134,16 @@ public final class Stores implements AutoCloseable {
             background.shutdown();
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
+    }
+
+    /**
+     * Returns the backend that a configuration selects for a part, with its decorator if any.
+     *
+     * @throws ConfigException if a plugin is not installed, or the decorator rejects its settings
+     */
+    public static StoragePlugin selectedPlugin(
+            ServerConfig.Storage config, PluginRegistry plugins, Part part) {
+        return plugins.findStoragePlugin(StorageName.of(config, part), part, config);
     }
 
     /** Returns whether a durable plugin has no format marker in its directory. */
@@ -229,12 +240,12 @@ public final class Stores implements AutoCloseable {
         return memory.storageBytes() / 4 * (part == Part.LOG ? 1 : 3);
     }
 
-    /** Returns a plugin's settings for one part. */
+    /** Returns the backend's settings for one part. */
     public static Settings settings(ServerConfig.Storage config, StoragePlugin plugin, Part part) {
-        Map<String, String> values = config.settings().getOrDefault(plugin.name(), Map.of());
+        String backend = StorageName.parse(plugin.name()).backend();
+        Map<String, String> values = config.settings().getOrDefault(backend, Map.of());
         return new Settings(
-                PluginRegistry.displayName(part) + " " + plugin.name(),
-                settingsForPart(values, part));
+                PluginRegistry.displayName(part) + " " + backend, settingsForPart(values, part));
     }
 
     /**
@@ -259,8 +270,10 @@ public final class Stores implements AutoCloseable {
 
     /** Rejects settings for an unused plugin, which usually indicate a misspelled plugin name. */
     public static void rejectUnusedSettings(ServerConfig.Storage config, PluginRegistry plugins) {
+        rejectUnselectedDecorator(config, plugins);
         for (String name : config.settings().keySet()) {
             if (name.equals(config.log()) || name.equals(config.state())) continue;
+            if (plugins.hasStorageDecorator(name)) continue;
             boolean installed =
                     plugins.storagePlugins().stream().anyMatch(p -> p.name().equals(name));
             throw new ConfigException(
@@ -275,6 +288,23 @@ public final class Stores implements AutoCloseable {
                             + "\" and the state store uses \""
                             + config.state()
                             + "\"");
+        }
+    }
+
+    /**
+     * Rejects the settings of a decorator if the configuration says nothing about decorators. One
+     * that is explicitly removed or replaced still needs its settings to read the old data.
+     */
+    public static void rejectUnselectedDecorator(
+            ServerConfig.Storage config, PluginRegistry plugins) {
+        if (!config.decorator().isEmpty()) return;
+        for (String name : config.settings().keySet()) {
+            if (!plugins.hasStorageDecorator(name)) continue;
+            throw new ConfigException(
+                    ("--storage-setting names the storage decorator \"%s\", which is not selected;"
+                                    + " add --storage-decorator=%1$s, or --storage-decorator=none to"
+                                    + " store the data without it")
+                            .formatted(name));
         }
     }
 

@@ -159,10 +159,10 @@ class MemberRollbackTest {
         Path logDir = Files.createDirectories(layout.logDir());
         try (var stores = new OfflineStores(Storage.of("file"));
                 RaftLog log =
-                        stores.openLog(stores.requireDurablePlugin("file", Part.LOG), logDir);
+                        stores.openLog(stores.requireDurablePlugin(Part.LOG), logDir);
                 StateStore store =
                         stores.openState(
-                                stores.requireDurablePlugin("file", Part.STATE),
+                                stores.requireDurablePlugin(Part.STATE),
                                 layout.stateDir());
                 StateMachine state = StateMachine.open(store)) {
             var self =

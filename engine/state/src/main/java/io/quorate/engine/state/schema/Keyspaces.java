@@ -47,4 +47,12 @@ public final class Keyspaces {
                     V2_EVENTS);
 
     private Keyspaces() {}
+
+    /**
+     * Implements {@link io.quorate.spi.storage.StorageDecoratorEnv#hasUserDataInKeys}. The result
+     * for a keyspace is part of the on-disk format of decorated stores.
+     */
+    public static boolean hasUserDataInKeys(Keyspace keyspace) {
+        return keyspace.id() != KEY.id();
+    }
 }

@@ -1,0 +1,73 @@
+package io.quorate.engine.server.storage;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.plugin.StorageName;
+import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider.Part;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The start-up checks for storage decorators. They modify nothing. */
+public final class DecoratorCheck {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    private DecoratorCheck() {}
+
+    /**
+     * Checks that the selected decorator accepts its settings, and that both stores can be read
+     * with the decorator that wrote them. Call this before anything is converted or recovered.
+     *
+     * @throws ConfigException if a decorator is not installed, rejects its settings, or was neither
+     *     selected nor explicitly removed
+     * @throws StorageException if a decorator cannot read a store, for example without its key
+     */
+    public static void requireUsable(ServerConfig config, PluginRegistry plugins) {
+        ServerConfig.Storage storage = config.storage();
+        MemberLayout layout = MemberLayout.of(config);
+        for (Part part : Part.values()) {
+            Path directory = part == Part.LOG ? layout.logDir() : layout.stateDir();
+            Optional<StorageName> recorded =
+                    MemberLayout.pluginOf(directory)
+                            .map(StorageName::parse)
+                            .filter(StorageName::isDecorated);
+            if (recorded.isEmpty()) continue;
+            if (storage.decorator().isEmpty()) {
+                throw new ConfigException(
+                        ("%s was written with the storage decorator \"%s\"; use"
+                                        + " --storage-decorator=%2$s, or --storage-decorator=none to"
+                                        + " convert the data")
+                                .formatted(directory, recorded.get().decorator()));
+            }
+            plugins.findStoragePlugin(recorded.get(), part, storage).needsRewrite(directory, part);
+        }
+        if (storage.decorator().isEmpty()) return;
+        plugins.findStoragePlugin(StorageName.of(storage, Part.LOG), Part.LOG, storage);
+    }
+
+    /** Warns about the files that a conversion has kept, which the decorator does not cover. */
+    public static void warnAboutOldFiles(ServerConfig config) {
+        StorageName name = StorageName.of(config.storage(), Part.LOG);
+        if (!name.isDecorated()) return;
+        MemberLayout layout = MemberLayout.of(config);
+        List<String> backups =
+                Stream.concat(
+                                Stream.of(layout.memberDir()),
+                                MemberReplacement.directories(layout).stream())
+                        .flatMap(directory ->
+                                DataDirectory.listNames(directory).stream()
+                                        .filter(MemberReplacement::isBackup)
+                                        .map(backup -> directory.resolve(backup).toString()))
+                        .toList();
+        if (backups.isEmpty()) return;
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "the storage decorator does not cover the files from before a conversion; delete them",
+                LogFields.of("storage-decorator", name.decorator(), "old-files", backups));
+    }
+}
