@@ -72,7 +72,8 @@ class DistributionDefaultsTest {
 
     @Test
     void defaultDecoratorAppliesOnlyToNewData() throws Exception {
-        writeDistributionConfig("--data-dir=" + home, "--storage-decorator=vault", "--storage-setting=vault.a=1");
+        writeDistributionConfig(
+                "--data-dir=" + home, "--storage-decorator=vault", "--storage-setting=vault.a=1");
         assertEquals("vault", buildConfig().storage().decorator());
         assertEquals(Map.of("vault", Map.of("a", "1")), buildConfig().storage().settings());
         Path memberDir = Files.createDirectory(home.resolve("member"));

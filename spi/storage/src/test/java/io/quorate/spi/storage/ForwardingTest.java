@@ -1,8 +1,7 @@
 package io.quorate.spi.storage;
 
-import java.util.Set;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
@@ -12,6 +11,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Verifies that the decorators forward every interface method, including default methods that are
@@ -35,12 +35,21 @@ class ForwardingTest {
     /** A method that could carry entries or records must be left to the decorator. */
     @Test
     void storageDecoratorsForwardNoMethodThatCarriesData() {
-        Set<Class<?>> harmless = Set.of(void.class, long.class, HardState.class, LogIdentity.class, LogPosition.class);
+        Set<Class<?>> harmless =
+                Set.of(
+                        void.class,
+                        long.class,
+                        HardState.class,
+                        LogIdentity.class,
+                        LogPosition.class);
         for (Class<?> base : List.of(RaftLogDecorator.class, StateStoreDecorator.class)) {
             assertEquals(Object.class, base.getSuperclass());
             for (Method method : base.getDeclaredMethods()) {
                 if (method.isSynthetic() || method.getName().equals("delegate")) continue;
-                assertTrue(harmless.contains(method.getReturnType()) && harmless.containsAll(List.of(method.getParameterTypes())), method::toString);
+                assertTrue(
+                        harmless.contains(method.getReturnType())
+                                && harmless.containsAll(List.of(method.getParameterTypes())),
+                        method::toString);
             }
         }
     }

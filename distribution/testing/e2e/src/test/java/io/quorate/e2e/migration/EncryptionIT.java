@@ -103,7 +103,7 @@ final class EncryptionIT {
             assertEquals(Set.of(), find(secrets, member.dataDir()));
             for (int i = 0; i < 45; i++) cluster.putAt(plain, "key" + i, VALUE);
             member.removeFlags(ENCRYPT).start();
-            member.awaitLog("applied snapshot");
+            member.awaitLog("received database snapshot");
             assertEquals(VALUE, cluster.get(member, "key44"));
             member.kill();
             member.start();

@@ -158,12 +158,10 @@ class MemberRollbackTest {
         Files.createDirectories(layout.stateDir());
         Path logDir = Files.createDirectories(layout.logDir());
         try (var stores = new OfflineStores(Storage.of("file"));
-                RaftLog log =
-                        stores.openLog(stores.requireDurablePlugin(Part.LOG), logDir);
+                RaftLog log = stores.openLog(stores.requireDurablePlugin(Part.LOG), logDir);
                 StateStore store =
                         stores.openState(
-                                stores.requireDurablePlugin(Part.STATE),
-                                layout.stateDir());
+                                stores.requireDurablePlugin(Part.STATE), layout.stateDir());
                 StateMachine state = StateMachine.open(store)) {
             var self =
                     new Member(IDENTITY.memberId(), "a", List.of("http://a:1"), List.of(), false);

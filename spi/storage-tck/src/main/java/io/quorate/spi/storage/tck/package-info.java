@@ -9,6 +9,8 @@
  * goes through {@link io.quorate.spi.storage.FileIo}. Tests of a part that the provider does not
  * implement are skipped.
  *
+ * <p>{@link StorageDecoratorContract} applies to storage decorators.
+ *
  * <p>Randomized tests report their seed on failure. Use {@code -Dstorage.seed=N} to replay one
  * seed, and {@code -Dstorage.scale=K} to run K times as many.
  */
