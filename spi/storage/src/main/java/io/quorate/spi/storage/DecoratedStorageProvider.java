@@ -47,6 +47,7 @@ public final class DecoratedStorageProvider implements StorageProvider {
     private final String name;
     private final StorageDecorator decorator;
     private final StorageProvider backend;
+    private final Capabilities capabilities;
     private final Predicate<Keyspace> hasUserDataInKeys;
 
     /**
@@ -63,6 +64,10 @@ public final class DecoratedStorageProvider implements StorageProvider {
         this.name = decoratorName + NAME_SEPARATOR + backend.name();
         this.decorator = decorator;
         this.backend = backend;
+        this.capabilities =
+                Objects.requireNonNull(
+                        decorator.capabilities(backend.capabilities()),
+                        "the decorator returned no capabilities");
         this.hasUserDataInKeys = hasUserDataInKeys;
     }
 
@@ -98,7 +103,7 @@ public final class DecoratedStorageProvider implements StorageProvider {
 
     @Override
     public Capabilities capabilities() {
-        return decorator.capabilities(backend.capabilities());
+        return capabilities;
     }
 
     /**

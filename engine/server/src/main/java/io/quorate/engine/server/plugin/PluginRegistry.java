@@ -13,7 +13,6 @@ import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
-import io.quorate.spi.storage.StorageDecorator;
 import io.quorate.spi.storage.StorageDecoratorProvider;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageProvider;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -246,18 +246,17 @@ public final class PluginRegistry {
                 new Settings(
                         "storage decorator " + provider.name(),
                         config.settings().getOrDefault(provider.name(), Map.of()));
-        StorageDecorator decorator =
-                PluginCalls.configure(
-                        decoratorCatalog.kindName(), provider, () -> provider.create(settings));
+        Supplier<StorageProvider> decorate =
+                () ->
+                        new DecoratedStorageProvider(
+                                provider.name(),
+                                provider.create(settings),
+                                backend.provider(),
+                                Keyspaces::hasUserDataInKeys);
+        StorageProvider decorated =
+                PluginCalls.configure(decoratorCatalog.kindName(), provider, decorate);
         PluginOrigin origin = PluginOrigin.of(provider.getClass());
-        return new StoragePlugin(
-                new DecoratedStorageProvider(
-                        provider.name(),
-                        decorator,
-                        backend.provider(),
-                        Keyspaces::hasUserDataInKeys),
-                origin.version(),
-                origin.location());
+        return new StoragePlugin(decorated, origin.version(), origin.location());
     }
 
     /** Returns whether a storage decorator of this name is installed. */

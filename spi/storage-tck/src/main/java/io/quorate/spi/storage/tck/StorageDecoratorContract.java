@@ -54,7 +54,7 @@ import java.util.TreeMap;
 /**
  * Tests of the {@link StorageDecorator} contract. Every storage decorator extends this class. It
  * includes {@link RaftLogContract} and {@link StateStoreContract} for the decorated backend; pass
- * {@link #decorate} to the other contracts for crash and fault tests.
+ * {@link #decorate} to {@link FaultContract} for crash tests.
  */
 public abstract class StorageDecoratorContract {
     private static final String SECRET = "confidential";
