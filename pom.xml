@@ -34,6 +34,7 @@
     <module>spi/discovery</module>
     <module>spi/authentication</module>
     <module>spi/audit</module>
+    <module>spi/service</module>
     <module>api/internal/metrics</module>
     <module>engine/services/common</module>
     <module>engine/raft</module>
@@ -47,6 +48,7 @@
     <module>engine/services/console</module>
     <module>engine/services/v2</module>
     <module>engine/server</module>
+    <module>engine/services/host</module>
     <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
     <module>engine/testing/fixtures</module>
     <module>backends/memory</module>
@@ -86,6 +88,7 @@
     <jersey.version>4.0.2</jersey.version>
     <dagger.version>2.60.1</dagger.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
+    <jakarta.rest.version>4.0.0</jakarta.rest.version>
     <!-- Browser libraries of the console: htm with its bundled Preact, and charts. Selenium drives the console tests. -->
     <htm.version>3.1.1</htm.version>
     <uplot.version>1.6.30</uplot.version>
@@ -305,6 +308,11 @@
         <groupId>jakarta.inject</groupId>
         <artifactId>jakarta.inject-api</artifactId>
         <version>${jakarta.inject.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.ws.rs</groupId>
+        <artifactId>jakarta.ws.rs-api</artifactId>
+        <version>${jakarta.rest.version}</version>
       </dependency>
       <dependency>
         <groupId>org.springframework.security</groupId>
@@ -597,6 +605,21 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-spi-discovery</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-service</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-service-tck</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-service-host</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -1047,6 +1070,8 @@
         <module>spi/discovery-tck</module>
         <module>backends/encryption</module>
         <module>transports/hazelcast</module>
+        <module>spi/service-tck</module>
+        <module>distribution/plugins/registry</module>
         <module>engine/testing/history-checker</module>
         <module>engine/testing/simulator</module>
         <module>distribution/bom</module>

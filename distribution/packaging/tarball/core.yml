@@ -5,4 +5,5 @@ without:
   - backends/xodus
   - transports/http2
   - engine/v2
+  - engine/service-host
   - distribution/packager

@@ -15,6 +15,8 @@
 
   <properties>
     <home>${project.build.directory}/quorate</home>
+    <!-- Kept off the module path; a member loads them only if it has service plugins (ADR 34). -->
+    <service-host.artifacts>quorate-engine-service-host,helidon-webserver-grpc,helidon-webserver-http2,helidon-http-http2,helidon-grpc-core,helidon-tracing,helidon-config-metadata,grpc-services</service-host.artifacts>
   </properties>
 
   <dependencies>
@@ -38,6 +40,10 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-tcp-gateway</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-service-host</artifactId>
+    </dependency>
     <!-- Not copied to lib; see the execution below. -->
     <dependency>
       <groupId>io.quorate</groupId>
@@ -60,7 +66,21 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
+              <excludeArtifactIds>${service-host.artifacts}</excludeArtifactIds>
               <outputDirectory>${home}/lib</outputDirectory>
+              <overWriteSnapshots>true</overWriteSnapshots>
+            </configuration>
+          </execution>
+          <execution>
+            <id>service-host</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includeArtifactIds>${service-host.artifacts}</includeArtifactIds>
+              <outputDirectory>${home}/lib/service-host</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>

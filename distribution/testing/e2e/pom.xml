@@ -118,6 +118,20 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Build order only: tests install this plugin. -->
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-plugin-registry</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- The generated messages, to compare responses field by field. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-proto</artifactId>

@@ -47,7 +47,11 @@ public final class Assemble {
         }
         Files.copy(license, home.resolve("LICENSE"), StandardCopyOption.REPLACE_EXISTING);
         writeLicenses(
-                List.of(home.resolve("lib"), home.resolve("maven")), home.resolve("licenses"));
+                List.of(
+                        home.resolve("lib"),
+                        home.resolve("lib/service-host"),
+                        home.resolve("maven")),
+                home.resolve("licenses"));
         for (Path jar : listJars(home.resolve("lib"))) removeSignature(jar);
         for (Path file : findFiles(home)) Files.setLastModifiedTime(file, modificationTime);
         boolean allFormats = args[5].equals("all");

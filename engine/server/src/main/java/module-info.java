@@ -38,10 +38,12 @@ module io.quorate.engine.server {
     exports io.quorate.engine.server.storage;
 
     uses io.quorate.engine.service.extension.HttpExtension;
+    uses io.quorate.engine.service.extension.ServiceHost;
     uses io.quorate.spi.audit.AuditProvider;
     uses io.quorate.spi.authentication.AuthenticationProvider;
     uses io.quorate.spi.discovery.DiscoveryProvider;
     uses io.quorate.spi.storage.StorageDecoratorProvider;
+    uses io.quorate.spi.service.ServiceProvider;
     uses io.quorate.spi.storage.StorageProvider;
     uses io.quorate.spi.transport.TransportProvider;
 }

@@ -10,6 +10,7 @@ module io.quorate.api.http {
     exports io.quorate.api.http;
     exports io.quorate.api.http.grpc.client;
     exports io.quorate.api.http.grpc.server;
+    exports io.quorate.api.http.hpack;
     exports io.quorate.api.http.http2;
     exports io.quorate.api.http.http2.frame;
     exports io.quorate.api.http.memory;

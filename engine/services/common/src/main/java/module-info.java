@@ -8,6 +8,7 @@ module io.quorate.engine.service {
     requires transitive io.quorate.engine.node;
     requires transitive io.quorate.api.metrics;
     requires transitive io.quorate.spi.audit;
+    requires transitive io.quorate.spi.service;
     requires transitive io.quorate.api.common;
     requires io.quorate.api.tls;
 

@@ -26,7 +26,7 @@ final class InstallationAssembler {
      */
     private static final Pattern PLUGIN_FLAG =
             Pattern.compile(
-                    "--(storage-log|storage-state|storage-decorator|transport|discovery-plugin|audit-plugin)"
+                    "--(storage-log|storage-state|storage-decorator|transport|discovery-plugin|service-plugin|audit-plugin)"
                             + " '([^ ']+)'");
 
     private final Recipe recipe;
@@ -111,7 +111,7 @@ final class InstallationAssembler {
         Matcher pluginFlag = PLUGIN_FLAG.matcher(runEtcd("--help"));
         List<String> plugins = runEtcd("plugins").lines().map(line -> line.split(" ")[0]).toList();
         while (pluginFlag.find()) {
-            if (plugins.contains(pluginFlag.group(2))) continue;
+            if (plugins.containsAll(List.of(pluginFlag.group(2).split(",")))) continue;
             throw new PackagingException(
                     "the default of --%s is \"%s\", but the installed plugins are %s; add the plugin or change the default"
                             .formatted(

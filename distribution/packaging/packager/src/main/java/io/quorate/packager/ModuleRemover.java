@@ -42,9 +42,13 @@ final class ModuleRemover {
         }
         Map<String, Path> jarsByRef = new HashMap<>();
         Map<String, String> refsByModule = new TreeMap<>();
+        Map<String, Path> jarsByName = new HashMap<>();
+        for (Path jar : FileTrees.findJars(libDirectory))
+            jarsByName.put(jar.getFileName().toString(), jar);
         for (SbomComponent component : sbom.components()) {
-            if (!Files.exists(libDirectory.resolve(component.jarName()))) continue;
-            jarsByRef.put(component.ref(), libDirectory.resolve(component.jarName()));
+            Path jar = jarsByName.get(component.jarName());
+            if (jar == null) continue;
+            jarsByRef.put(component.ref(), jar);
             if (component.name().startsWith(ARTIFACT_PREFIX)) {
                 refsByModule.put(
                         component.name().substring(ARTIFACT_PREFIX.length()).replaceFirst("-", "/"),
@@ -71,7 +75,8 @@ final class ModuleRemover {
     }
 
     private static void checkRequiredModules(Path libDirectory) {
-        ModuleFinder remainingModules = ModuleFinder.of(libDirectory);
+        ModuleFinder remainingModules =
+                ModuleFinder.of(libDirectory, libDirectory.resolve("service-host"));
         ModuleFinder allModules = ModuleFinder.compose(remainingModules, ModuleFinder.ofSystem());
         Set<String> unsatisfiedRequires = new TreeSet<>();
         for (ModuleReference module : remainingModules.findAll()) {

@@ -162,9 +162,11 @@ public final class EtcdServer implements AutoCloseable {
         EtcdServer server;
         try {
             authenticationPlugins = component.authenticationPlugins();
+            component.extensionListeners().openPlugins();
             server = new EtcdServer(config, component);
         } catch (RuntimeException | Error e) {
             authenticationPlugins.ifPresent(AuthenticationPlugins::close);
+            component.extensionListeners().close();
             policies.audit().ifPresent(AuditTrail::close);
             throw e;
         }
@@ -207,6 +209,7 @@ public final class EtcdServer implements AutoCloseable {
                 LogFields.of("listen-client-urls", MemberUrl.toStrings(addresses.listenClient())));
         HttpListener.checkBindable(addresses.allClientListenUrls(), reusePort);
         HttpListener.checkBindable(addresses.listenMetrics(), reusePort);
+        HttpListener.checkBindable(config.http().extensions().services().listenUrls(), reusePort);
     }
 
     /**

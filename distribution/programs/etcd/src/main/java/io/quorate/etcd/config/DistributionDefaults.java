@@ -103,6 +103,7 @@ public final class DistributionDefaults {
             case "authentication-setting" -> values.list("authentication-plugin").contains(plugin);
             case "transport-setting" -> plugin.equals(values.string("transport"));
             case "audit-setting" -> plugin.equals(values.string("audit-plugin"));
+            case "service-setting" -> values.list("service-plugin").contains(plugin);
             case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values, "").plugin());
             default -> true;
         };

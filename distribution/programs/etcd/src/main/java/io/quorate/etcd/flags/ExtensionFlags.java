@@ -43,7 +43,7 @@ public final class ExtensionFlags {
                 nonDefaultFlags.put(name, redactedValue(flag, values));
             }
         }
-        return new Extensions(enabledByName, nonDefaultFlags);
+        return new Extensions(enabledByName, nonDefaultFlags, ServiceFlags.parse(values));
     }
 
     private static String redactedValue(ServerFlag flag, ParsedFlags values) {

@@ -32,6 +32,7 @@ public final class ServerFlags {
                             LegacyFlags.SUPPORTED,
                             ExperimentalFlags.define(STABLE),
                             PluginFlags.ALL,
+                            ServiceFlags.ALL,
                             MemoryFlags.ALL,
                             ExternalAuthFlags.ALL,
                             PolicyFlags.ALL,

@@ -110,6 +110,16 @@ public final class Binaries {
                 "h2spec.sh");
     }
 
+    /** Returns the command-line gRPC client. */
+    public static Path grpcurl() {
+        return findReferenceProgram(
+                "grpcurl",
+                "grpcurl",
+                "GRPCURL",
+                CACHE_DIRECTORY.resolve("grpcurl-1.9.3").resolve("grpcurl"),
+                "grpcurl.sh");
+    }
+
     /** Returns Prometheus's tool for validating metrics. */
     public static Path promtool() {
         return findReferenceProgram(

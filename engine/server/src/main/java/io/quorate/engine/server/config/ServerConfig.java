@@ -277,10 +277,19 @@ public record ServerConfig(
      * @param enabled by extension name, true to require an extension and false to disable it;
      *     unlisted extensions are served if installed
      * @param changedFlags the non-default flags, with secrets redacted, for extensions to display
+     * @param services the service plugins and their listeners
      */
-    public record Extensions(Map<String, Boolean> enabled, Map<String, String> changedFlags) {
+    public record Extensions(
+            Map<String, Boolean> enabled,
+            Map<String, String> changedFlags,
+            ServicePluginConfig services) {
         /** Serves all installed extensions. */
         public static final Extensions INSTALLED = new Extensions(Map.of(), Map.of());
+
+        /** Creates a configuration without service plugins. */
+        public Extensions(Map<String, Boolean> enabled, Map<String, String> changedFlags) {
+            this(enabled, changedFlags, ServicePluginConfig.NONE);
+        }
 
         public Extensions {
             enabled = Map.copyOf(enabled);
@@ -399,7 +408,7 @@ public record ServerConfig(
         }
 
         /** Rejects host names, because the address that they resolve to may change. */
-        private static void requireBindable(List<MemberUrl> urls) {
+        static void requireBindable(List<MemberUrl> urls) {
             for (MemberUrl url : urls) {
                 if (url.isUnixSocket()
                         || url.host().equals("localhost")

@@ -11,6 +11,7 @@ import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.ClientListeners;
+import io.quorate.engine.server.network.ExtensionListeners;
 import io.quorate.engine.server.network.HttpExtensions;
 import io.quorate.engine.server.network.PeerHttpServer;
 import io.quorate.engine.server.network.PeerNetwork;
@@ -47,6 +48,8 @@ public interface ServerComponent {
     PluginRegistry plugins();
 
     HttpExtensions extensions();
+
+    ExtensionListeners extensionListeners();
 
     InitialMembership initialMembership();
 

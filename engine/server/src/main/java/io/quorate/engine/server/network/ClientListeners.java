@@ -66,6 +66,7 @@ public final class ClientListeners implements AutoCloseable {
     private final ServerMemory memory;
     private final ServerTls tls;
     private final ClientServices services;
+    private final ExtensionListeners extensionListeners;
     private final MetricRegistry metrics;
     private final ServerLifecycle lifecycle;
 
@@ -80,6 +81,7 @@ public final class ClientListeners implements AutoCloseable {
             ServerConfig config,
             ServerTls tls,
             ClientServices services,
+            ExtensionListeners extensionListeners,
             MetricRegistry metrics,
             ServerLifecycle lifecycle,
             MemoryBudget budget) {
@@ -91,6 +93,7 @@ public final class ClientListeners implements AutoCloseable {
         this.config = config;
         this.tls = tls;
         this.services = services;
+        this.extensionListeners = extensionListeners;
         this.metrics = metrics;
         this.lifecycle = lifecycle;
     }
@@ -112,6 +115,8 @@ public final class ClientListeners implements AutoCloseable {
         for (ListenSocket socket : sockets.httpOnly()) {
             httpOnlyListeners.add(startHttpOnlyListener(socket));
         }
+        extensionListeners.start(
+                () -> services.serviceHostEnv(tls, connectionsPerListener(), lifecycle.ready()));
     }
 
     /**
@@ -201,7 +206,8 @@ public final class ClientListeners implements AutoCloseable {
         return FileDescriptors.connectionsPerListener(
                 addresses.listenClient().size()
                         + addresses.listenClientHttp().size()
-                        + addresses.listenMetrics().size());
+                        + addresses.listenMetrics().size()
+                        + config.http().extensions().services().listenUrls().size());
     }
 
     private static void logServingTraffic(MemberUrl url, String traffic) {
@@ -273,6 +279,7 @@ public final class ClientListeners implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         for (HttpListener listener : clientListeners) listener.close();
+        extensionListeners.close();
         for (HttpListener listener : httpOnlyListeners) listener.close();
         for (HttpListener listener : metricsListeners) listener.close();
         for (GrpcEndpoint endpoint : endpoints) endpoint.close();

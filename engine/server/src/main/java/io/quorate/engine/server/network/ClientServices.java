@@ -15,8 +15,10 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.config.ServicePluginConfig;
 import io.quorate.engine.service.discovery.DiscoveryHttpService;
 import io.quorate.engine.service.extension.ExtensionHost;
+import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestPolicies;
@@ -30,6 +32,8 @@ import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
@@ -48,6 +52,7 @@ final class ClientServices {
     private final RequestPolicies policies;
     private final List<ServerServiceDefinition> services;
     private final OriginPolicy originPolicy;
+    private final Set<String> hostNames;
     private final HttpHandler httpHandler;
     private final Optional<DiscoveryHttpService> registry;
 
@@ -65,7 +70,8 @@ final class ClientServices {
         this.metrics = metrics;
         this.policies = policies;
         this.services = V3Services.create(node, serviceSettings(), policies, metrics);
-        this.originPolicy = new OriginPolicy(config.http().corsOrigins(), extensions.hostNames());
+        this.hostNames = extensions.hostNames();
+        this.originPolicy = new OriginPolicy(config.http().corsOrigins(), hostNames);
         HttpHandler gatewayHandler = config.http().gateway() ? createGateway() : HttpHandler.NONE;
         HttpHandler filteredGateway =
                 new FilteredHttpHandler(
@@ -98,6 +104,29 @@ final class ClientServices {
     /** Adds the routes of a metrics listener. */
     void addMetricsRoutes(HttpRouting.Builder routing) {
         routes.addMetricsRoutes(routing);
+    }
+
+    /** Returns what the extension listeners share with the client listeners. */
+    ServiceHostEnv serviceHostEnv(
+            ServerTls tls, int maxConnections, CompletableFuture<Void> ready) {
+        ServicePluginConfig plugins = config.http().extensions().services();
+        return new ServiceHostEnv(
+                plugins.listenUrls(),
+                tls.client()
+                        .map(contexts ->
+                                contexts.listenerContext(
+                                        "rejected connection on extension endpoint")),
+                config.hostOptions().reusePort(),
+                maxConnections,
+                maxMessageBytes(config.limits()),
+                plugins.timeout(),
+                new ServiceHostEnv.Origins(
+                        config.http().corsOrigins(), config.http().hostWhitelist(), hostNames),
+                services,
+                V3Services.authenticator(node, serviceSettings()),
+                policies.audit(),
+                node.memory(),
+                ready);
     }
 
     /** Ends all watch streams. */

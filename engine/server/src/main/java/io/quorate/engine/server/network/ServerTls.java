@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -66,7 +67,10 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                         "client",
                         security.client(),
                         security.clientAuto(),
-                        addresses.allClientListenUrls(),
+                        Stream.concat(
+                                        addresses.allClientListenUrls().stream(),
+                                        config.http().extensions().services().listenUrls().stream())
+                                .toList(),
                         "http or unix",
                         "--client-cert-auth");
         Optional<TlsContexts> peer = loadContexts(peerListeners, config);

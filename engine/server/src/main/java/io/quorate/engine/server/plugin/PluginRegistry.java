@@ -9,6 +9,7 @@ import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.service.ServiceProvider;
 import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
@@ -54,6 +55,12 @@ public final class PluginRegistry {
                     StorageDecoratorProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(StorageProvider.SPI_MAJOR, StorageProvider.SPI_MINOR));
+    private final PluginCatalog<ServiceProvider> serviceCatalog =
+            new PluginCatalog<>(
+                    "service",
+                    ServiceProvider.class,
+                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                    new SpiVersion(ServiceProvider.SPI_MAJOR, ServiceProvider.SPI_MINOR));
     private final PluginCatalog<TransportProvider> transportCatalog =
             new PluginCatalog<>(
                     "transport",
@@ -86,6 +93,7 @@ public final class PluginRegistry {
                     transportCatalog,
                     discoveryCatalog,
                     auditCatalog,
+                    serviceCatalog,
                     authenticationCatalog);
 
     private PluginRegistry() {}
@@ -165,6 +173,7 @@ public final class PluginRegistry {
                                 transportCatalog,
                                 discoveryCatalog,
                                 auditCatalog,
+                                serviceCatalog,
                                 authenticationCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
@@ -305,6 +314,15 @@ public final class PluginRegistry {
      */
     public AuditProvider audit(String name) {
         return auditCatalog.find(name);
+    }
+
+    /**
+     * Returns a service plugin by name.
+     *
+     * @throws ConfigException if it is not installed; the message lists the installed ones
+     */
+    public ServiceProvider service(String name) {
+        return serviceCatalog.find(name);
     }
 
     /** Returns the name of a storage part for use in messages. */

@@ -6,11 +6,13 @@ import io.grpc.ServerServiceDefinition;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.service.extension.CallAuthenticator;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.concurrency.ElectionService;
 import io.quorate.engine.service.v3.concurrency.LockQueue;
 import io.quorate.engine.service.v3.concurrency.LockService;
 import io.quorate.engine.service.v3.config.ServiceSettings;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AdmissionInterceptor;
 import io.quorate.engine.service.v3.interceptor.AuditInterceptor;
@@ -100,6 +102,18 @@ public final class V3Services {
     public static List<ServerServiceDefinition> create(
             Node node, ServiceSettings settings, MetricRegistry metrics) {
         return create(node, settings, RequestPolicies.NONE, metrics);
+    }
+
+    /** Returns the authentication of these services, for APIs that are layered on top of them. */
+    public static CallAuthenticator authenticator(Node node, ServiceSettings settings) {
+        AuthInterceptor interceptor = new AuthInterceptor(node, settings.certificateUser());
+        return (call, headers) -> {
+            try {
+                return interceptor.authenticate(call, headers).user();
+            } catch (RuntimeException e) {
+                throw GrpcStatuses.status(e).asRuntimeException();
+            }
+        };
     }
 
     /** Creates a timer whose thread exits when idle, so that it needs no shutdown. */

@@ -61,19 +61,40 @@ public final class AuthInterceptor implements ServerInterceptor {
     @Override
     public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
-        String token = token(headers);
-        if (token != null) {
-            Context context = Context.current().withValue(TOKEN_KEY, token);
-            return Contexts.interceptCall(context, call, headers, next);
+        Context current = Context.current();
+        Context context = withCredentials(current, call, headers);
+        return context == current
+                ? next.startCall(call, headers)
+                : Contexts.interceptCall(context, call, headers, next);
+    }
+
+    /**
+     * Returns the caller of a call that is not intercepted, and requires one while auth is enabled.
+     * May block.
+     */
+    public Caller authenticate(ServerCall<?, ?> call, Metadata headers) {
+        Context context = withCredentials(Context.ROOT, call, headers);
+        Context previous = context.attach();
+        try {
+            Caller caller = resolveCaller();
+            authState().requireUser(caller);
+            return caller;
+        } finally {
+            context.detach(previous);
         }
+    }
+
+    private static Context withCredentials(
+            Context context, ServerCall<?, ?> call, Metadata headers) {
+        String token = token(headers);
+        if (token != null) return context.withValue(TOKEN_KEY, token);
         List<Certificate> chain = call.getAttributes().get(ConnectionAttributes.CERTIFICATES);
         if (chain != null
                 && chain.getFirst() instanceof X509Certificate leaf
                 && !headers.containsKey(GATEWAY_HEADER)) {
-            Context context = Context.current().withValue(CERTIFICATE_KEY, leaf);
-            return Contexts.interceptCall(context, call, headers, next);
+            return context.withValue(CERTIFICATE_KEY, leaf);
         }
-        return next.startCall(call, headers);
+        return context;
     }
 
     private static @Nullable String token(Metadata headers) {

@@ -1,0 +1,26 @@
+package io.quorate.engine.service.extension;
+
+import io.quorate.spi.service.ServiceSet;
+
+import java.time.Duration;
+
+/**
+ * Serves the service plugins of one member. The implementation is in a separate module layer, so
+ * that a member without such plugins does not load it. This is not a public SPI. Not thread-safe.
+ */
+public interface ServiceHost extends AutoCloseable {
+    /**
+     * Prepares and validates a plugin's services. Called before storage is opened. The host owns
+     * the dependencies from now on, even if this method fails.
+     *
+     * @param timeout the limit for each invocation of the plugin
+     */
+    void add(String plugin, ServiceSet services, Duration timeout);
+
+    /** Binds the listeners. Called at most once. */
+    void start(ServiceHostEnv env);
+
+    /** Closes the listeners, which cancels all calls, and then the plugins. */
+    @Override
+    void close();
+}

@@ -1,0 +1,116 @@
+package io.quorate.engine.service.host.connection;
+
+import io.helidon.webserver.CloseConnectionException;
+import io.quorate.engine.service.host.memory.Charge;
+import io.quorate.engine.service.host.memory.ListenerMemory;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * An HTTP/2 stream, for as long as Helidon tracks it: until its thread has ended, and the client
+ * has ended or reset it. Thread-safe.
+ */
+public final class GuardedStream {
+    private static final ScopedValue<GuardedStream> CURRENT = ScopedValue.newInstance();
+
+    /** The header fields, the thread's stack and helidon-grpc's initial buffers. */
+    private static final int STREAM_BYTES = 64 << 10;
+
+    private final GuardedConnection connection;
+    private final Charge charge;
+    private final Charge buffers;
+    private final Runnable unregister;
+    private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
+
+    // Guarded by this.
+    private boolean requestEnded;
+    private boolean threadEnded;
+    private GuardedConnection.@Nullable Wait endWait;
+
+    private GuardedStream(
+            GuardedConnection connection,
+            ListenerMemory memory,
+            boolean requestEnded,
+            Runnable unregister) {
+        this.connection = connection;
+        this.charge = memory.forStream();
+        this.buffers = memory.forCall();
+        this.requestEnded = requestEnded;
+        this.unregister = unregister;
+    }
+
+    /**
+     * Creates a stream, or ends the connection if there is not even memory to reject the request.
+     */
+    static GuardedStream open(
+            GuardedConnection connection,
+            ListenerMemory memory,
+            boolean requestEnded,
+            Runnable unregister) {
+        GuardedStream stream = new GuardedStream(connection, memory, requestEnded, unregister);
+        if (stream.charge.add(STREAM_BYTES)) return stream;
+        throw new CloseConnectionException("too many streams");
+    }
+
+    /** Returns the stream that Helidon is handling on this thread; empty for HTTP/1.1. */
+    public static Optional<GuardedStream> current() {
+        return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
+    }
+
+    void run(Runnable task) {
+        try {
+            ScopedValue.where(CURRENT, this).run(task);
+        } finally {
+            cancelled.complete(true);
+            buffers.close();
+            synchronized (this) {
+                threadEnded = true;
+                if (endWait != null) endWait.close();
+                releaseIfEnded();
+            }
+        }
+    }
+
+    /** Records that the client will send nothing more. */
+    synchronized void onRequestEnd() {
+        requestEnded = true;
+        releaseIfEnded();
+    }
+
+    /** Records that the client has reset the stream or disconnected. */
+    void cancel() {
+        cancelled.complete(true);
+        onRequestEnd();
+    }
+
+    private void releaseIfEnded() {
+        if (!requestEnded || !threadEnded) return;
+        unregister.run();
+        charge.close();
+    }
+
+    /**
+     * Records that the response is complete, after which the client must end the stream in time.
+     */
+    public synchronized void onResponseEnd() {
+        if (!threadEnded && endWait == null) endWait = connection.beginWait();
+    }
+
+    /** Returns whether nothing more may be sent. */
+    public boolean isCancelled() {
+        return cancelled.isDone();
+    }
+
+    /** Runs an action, which must not block, once nothing more may be sent. */
+    public void whenCancelled(Runnable action) {
+        var _ = cancelled.thenRun(action);
+    }
+
+    /** Returns the charge for message buffers that live as long as the stream's thread. */
+    public Charge buffers() {
+        return buffers;
+    }
+}

@@ -1,0 +1,429 @@
+package io.quorate.engine.service.host.grpc;
+
+import com.google.protobuf.Message;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.quorate.api.common.PluginFailureException;
+import io.quorate.api.http.GrpcTimeout;
+import io.quorate.api.proto.ParsedSize;
+import io.quorate.engine.service.host.call.CallScope;
+import io.quorate.engine.service.host.call.MemberAccess;
+import io.quorate.engine.service.host.call.PluginRunner;
+import io.quorate.engine.service.host.call.Statuses;
+import io.quorate.engine.service.host.memory.Charge;
+import io.quorate.spi.service.StoreException;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * A gRPC call as a plugin sees it. One virtual thread per call invokes the plugin's callbacks
+ * serially, each on one of the plugin's threads and within its timeout:
+ *
+ * <pre>
+ *   start -> ready | message | halfClose -> ... -> complete   closed by the plugin
+ *                                               -> cancel     disconnect, deadline or failure
+ * </pre>
+ *
+ * <p>Helidon sees only serialized messages, so no plugin code runs on its threads. This class
+ * supplies the statuses for exceptions, deadlines and inbound demand (ADR 4, D4, D11 and D15).
+ * Thread-safe.
+ */
+final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
+        implements CallScope.Client, ResponseQueue.Listener {
+    private static final Metadata.Key<String> TIMEOUT_HEADER =
+            Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
+
+    private enum Event {
+        READY,
+        MESSAGE,
+        HALF_CLOSE,
+        END
+    }
+
+    private final MethodDescriptor<ReqT, RespT> method;
+    private final Supplier<ServerCallHandler<ReqT, RespT>> handler;
+    private final PluginRunner plugin;
+    private final Metadata headers;
+    private final Attributes attributes;
+    private final CallScope scope;
+    private final ResponseQueue responses;
+    private final Charge requestCharge;
+
+    /** Completes when the plugin or the server has decided the status. */
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+
+    /** Completes when the status is final. */
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+    private volatile Listener<ReqT> listener = new Listener<>() {};
+    private volatile Context.@Nullable CancellableContext context;
+    private volatile boolean cancelled;
+
+    /** When the running callback times out; null between callbacks. */
+    private volatile @Nullable Deadline callbackDeadline;
+
+    // Guarded by this.
+    private byte @Nullable [] pendingRequest;
+    private long demand;
+    private boolean readyPending = true;
+    private boolean halfClosePending;
+
+    /**
+     * Creates a call.
+     *
+     * @param handler instantiates the service; plugin code
+     */
+    PluginCall(
+            MethodDescriptor<ReqT, RespT> method,
+            Supplier<ServerCallHandler<ReqT, RespT>> handler,
+            PluginRunner plugin,
+            MemberAccess member,
+            ServerCall<byte[], byte[]> transport,
+            Metadata headers,
+            GrpcStream stream) {
+        this.method = method;
+        this.handler = handler;
+        this.plugin = plugin;
+        this.headers = headers;
+        this.attributes = stream.connection().attributes();
+        this.scope =
+                new CallScope(
+                        member,
+                        plugin,
+                        "/" + method.getFullMethodName(),
+                        headers,
+                        attributes,
+                        this);
+        this.responses = new ResponseQueue(transport, stream, member, this);
+        this.requestCharge = member.memory().forCall();
+    }
+
+    // ---- Events from Helidon
+
+    /** Authenticates the call and starts it. Returns the listener for helidon-grpc. */
+    Listener<byte[]> start() {
+        Deadline deadline = null;
+        Status admission = scope.admit();
+        try {
+            OptionalLong nanos =
+                    GrpcTimeout.parse(Objects.requireNonNullElse(headers.get(TIMEOUT_HEADER), ""));
+            if (nanos.isPresent()) {
+                deadline = Deadline.after(nanos.getAsLong(), TimeUnit.NANOSECONDS);
+                failUnless(
+                        ended,
+                        deadline.timeRemaining(TimeUnit.NANOSECONDS),
+                        () ->
+                                Status.DEADLINE_EXCEEDED.withDescription(
+                                        "context deadline exceeded"));
+            }
+        } catch (IllegalArgumentException e) {
+            admission = Status.INTERNAL.withDescription(e.getMessage());
+        }
+        if (admission.isOk()) {
+            Deadline callDeadline = deadline;
+            Thread.ofVirtual().name("extension-call").start(() -> run(callDeadline));
+        } else {
+            fail(admission);
+            scope.close();
+        }
+        return new Listener<>() {
+            @Override
+            public void onMessage(byte[] message) {
+                offer(message);
+            }
+
+            @Override
+            public void onHalfClose() {
+                signal(() -> halfClosePending = true);
+            }
+
+            @Override
+            public void onCancel() {
+                fail(Status.INTERNAL.withDescription("the transport has failed"));
+            }
+        };
+    }
+
+    /**
+     * Blocks the stream's thread until the plugin has asked for the message, or the call is closed.
+     */
+    private synchronized void offer(byte[] message) {
+        pendingRequest = message;
+        notifyAll();
+        try {
+            while (pendingRequest != null && !isClosed()) wait();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void signal(Runnable change) {
+        change.run();
+        notifyAll();
+    }
+
+    private void failUnless(
+            CompletableFuture<Boolean> event, long nanos, Supplier<Status> failure) {
+        var _ =
+                event.copy()
+                        .completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS)
+                        .thenAccept(happened -> {
+                            if (!happened) fail(failure.get());
+                        });
+    }
+
+    // ---- The plugin's callbacks
+
+    private void run(@Nullable Deadline deadline) {
+        try (scope;
+                requestCharge) {
+            boolean responsive = invoke(() -> startService(deadline));
+            for (Event event = nextEvent(); event != Event.END; event = nextEvent()) {
+                responsive =
+                        switch (event) {
+                            case READY -> invoke(() -> listener.onReady());
+                            case MESSAGE -> deliverRequest();
+                            default -> deliverHalfClose();
+                        };
+            }
+            if (context != null) finishService(responsive);
+        }
+    }
+
+    private void startService(@Nullable Deadline deadline) {
+        Context.CancellableContext created =
+                deadline == null
+                        ? Context.ROOT.withCancellation()
+                        : Context.ROOT.withDeadline(deadline, plugin.deadlines());
+        context = created;
+        created.run(() -> listener = handler.get().startCall(this, headers));
+    }
+
+    /** Delivers the last callback, unless an earlier one may still be running. */
+    private void finishService(boolean responsive) {
+        Context.CancellableContext current = Objects.requireNonNull(context);
+        var _ =
+                scope.run(
+                                () -> {
+                                    try (current) {
+                                        if (responsive)
+                                            current.run(
+                                                    cancelled
+                                                            ? listener::onCancel
+                                                            : listener::onComplete);
+                                    }
+                                })
+                        .join();
+    }
+
+    private synchronized Event nextEvent() {
+        while (!cancelled && !ended.isDone()) {
+            if (!isClosed()) {
+                if (pendingRequest != null && demand > 0) return Event.MESSAGE;
+                if (pendingRequest == null && halfClosePending) {
+                    halfClosePending = false;
+                    return Event.HALF_CLOSE;
+                }
+                if (readyPending) {
+                    readyPending = false;
+                    return Event.READY;
+                }
+            }
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                throw new AssertionError("the call's thread is never interrupted", e);
+            }
+        }
+        return Event.END;
+    }
+
+    private boolean deliverRequest() {
+        byte[] message;
+        synchronized (this) {
+            message = Objects.requireNonNull(pendingRequest);
+            pendingRequest = null;
+            demand--;
+            notifyAll();
+        }
+        // The credentials of a long-lived stream can expire, and auth can be enabled meanwhile.
+        Status admission = method.getType().clientSendsOneMessage() ? Status.OK : scope.admit();
+        if (admission.isOk() && !requestCharge.growTo(message.length + parsedBytes(message)))
+            admission = Statuses.OVERLOADED;
+        if (admission.isOk())
+            return invoke(
+                    () -> listener.onMessage(method.parseRequest(new SerializedMessage(message))));
+        fail(admission);
+        return true;
+    }
+
+    private long parsedBytes(byte[] message) {
+        return method.getRequestMarshaller()
+                                instanceof MethodDescriptor.PrototypeMarshaller<?> marshaller
+                        && marshaller.getMessagePrototype() instanceof Message prototype
+                ? ParsedSize.estimate(prototype.getDescriptorForType(), message)
+                : message.length;
+    }
+
+    private boolean deliverHalfClose() {
+        // A client can delay the end of its request, and the method runs only now.
+        Status admission = scope.admit();
+        if (!admission.isOk()) {
+            fail(admission);
+            return true;
+        }
+        boolean responsive = invoke(() -> listener.onHalfClose());
+        if (method.getType().serverSendsOneMessage()) {
+            failUnless(
+                    closed,
+                    plugin.timeout().toNanos(),
+                    () -> plugin.reportNoResponse(method.getFullMethodName()));
+        }
+        return responsive;
+    }
+
+    /** Runs a callback in the call's context. Returns false if it may still be running. */
+    private boolean invoke(Runnable callback) {
+        callbackDeadline = Deadline.after(plugin.timeout().toNanos(), TimeUnit.NANOSECONDS);
+        Status status =
+                scope.run(
+                                () -> {
+                                    Context current = context;
+                                    if (!cancelled)
+                                        (current == null ? Context.ROOT : current).run(callback);
+                                })
+                        .join();
+        if (!status.isOk() && !isClosed()) fail(status);
+        callbackDeadline = null;
+        return !(status.getCause() instanceof PluginFailureException failure)
+                || failure.reason() != PluginFailureException.Reason.TIMED_OUT;
+    }
+
+    // ---- Completion
+
+    /** Returns whether the status has been decided, so that further requests are discarded. */
+    boolean isClosed() {
+        return closed.isDone();
+    }
+
+    @Override
+    public void fail(Status status) {
+        synchronized (this) {
+            if (cancelled || !responses.abort(status)) return;
+            cancelled = true;
+        }
+        markClosed();
+        Context.CancellableContext current = context;
+        // The context's listeners are plugin code, and a running callback may be waiting for them.
+        if (current != null) {
+            var _ = scope.run(() -> current.cancel(status.asException()));
+        }
+    }
+
+    private void markClosed() {
+        scope.endRequests();
+        signal(() -> closed.complete(true));
+    }
+
+    @Override
+    public void onReady() {
+        signal(() -> readyPending = true);
+    }
+
+    @Override
+    public void onWriteFailed(Status status) {
+        fail(status);
+    }
+
+    @Override
+    public void onClosing(Status status) {
+        Status.Code code = status.getCode();
+        scope.audit(
+                code.name(),
+                Objects.requireNonNullElse(status.getDescription(), ""),
+                code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED);
+        signal(() -> ended.complete(true));
+    }
+
+    @Override
+    public void awaitReady() {
+        try {
+            responses.awaitReady();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    // ---- io.grpc.ServerCall
+
+    @Override
+    public void request(int messages) {
+        signal(() -> demand += messages);
+    }
+
+    @Override
+    public void sendHeaders(Metadata responseHeaders) {
+        responses.sendHeaders(responseHeaders);
+    }
+
+    @Override
+    public void sendMessage(RespT message) {
+        try (InputStream serialized = method.streamResponse(message)) {
+            Status status = responses.send(serialized.readAllBytes());
+            if (!status.isOk()) fail(status);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        // A callback that was interrupted at its timeout must not report success.
+        Deadline deadline = callbackDeadline;
+        if (deadline != null && deadline.isExpired()) fail(plugin.timedOut());
+        // StreamObserver.onError reports an exception that gRPC does not know as UNKNOWN.
+        boolean fromStore = status.getCode() == Status.Code.UNKNOWN;
+        markClosed();
+        responses.close(
+                fromStore && status.getCause() instanceof StoreException e
+                        ? Statuses.of(e)
+                        : status,
+                trailers);
+    }
+
+    @Override
+    public boolean isReady() {
+        return responses.isReady();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return cancelled;
+    }
+
+    @Override
+    public Attributes getAttributes() {
+        return attributes;
+    }
+
+    @Override
+    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
+        return method;
+    }
+}
