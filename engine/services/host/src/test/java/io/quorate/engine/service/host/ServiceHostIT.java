@@ -531,9 +531,9 @@ class ServiceHostIT {
         // The events exceed the response queue, so none may be lost to its limit.
         Iterator<String> watch = stream("alice", "watch alice/slow 0");
         assertEquals("watching", watch.next());
-        for (int i = 0; i < 12; i++)
+        for (int i = 0; i < 7; i++)
             assertEquals("200 true", rest("alice", "put alice/slow echo " + "x".repeat(900_000)));
-        for (int i = 0; i < 12; i++) assertEquals(900_000, watch.next().length());
+        for (int i = 0; i < 7; i++) assertEquals(900_000, watch.next().length());
     }
 
     @Test

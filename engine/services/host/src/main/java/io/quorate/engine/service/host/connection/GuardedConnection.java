@@ -31,6 +31,7 @@ public final class GuardedConnection implements ServerConnection {
     private static final ScopedValue<GuardedConnection> CURRENT = ScopedValue.newInstance();
     private static final Duration EXPIRED = Duration.ofDays(1);
     private static final Duration INTERRUPT_INTERVAL = Duration.ofMillis(100);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private final GuardedSelector selector;
     private final ConnectionContext context;
@@ -72,7 +73,7 @@ public final class GuardedConnection implements ServerConnection {
         } finally {
             closed = true;
             streams.values().forEach(GuardedStream::cancel);
-            if (!threads.isEmpty()) Thread.startVirtualThread(this::stopThreads);
+            Thread.startVirtualThread(this::stopThreads);
         }
     }
 
@@ -97,15 +98,22 @@ public final class GuardedConnection implements ServerConnection {
                 threads.forEach(Thread::interrupt);
                 Thread.sleep(INTERRUPT_INTERVAL);
             }
+            // Helidon now sends the TLS close alert, for which a client may never make room.
+            if (!readerThread.join(CLOSE_TIMEOUT)) readerThread.interrupt();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     /** Runs Helidon's task for a new HTTP/2 stream. Called on the reader thread. */
-    void startStream(int id, boolean requestEnded, Runnable task) {
+    void startStream(int id, boolean requestEnded, int headerBytes, Runnable task) {
         GuardedStream stream =
-                GuardedStream.open(this, selector.memory(), requestEnded, () -> streams.remove(id));
+                GuardedStream.open(
+                        this,
+                        selector.memory(),
+                        requestEnded,
+                        headerBytes,
+                        () -> streams.remove(id));
         streams.put(id, stream);
         beginRequest();
         startThread(() -> {

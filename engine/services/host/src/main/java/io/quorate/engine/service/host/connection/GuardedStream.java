@@ -16,8 +16,11 @@ import java.util.concurrent.CompletableFuture;
 public final class GuardedStream {
     private static final ScopedValue<GuardedStream> CURRENT = ScopedValue.newInstance();
 
-    /** The header fields, the thread's stack and helidon-grpc's initial buffers. */
-    private static final int STREAM_BYTES = 64 << 10;
+    /** The thread's stack and helidon-grpc's initial buffers. */
+    private static final int STREAM_BYTES = 56 << 10;
+
+    /** A header field becomes several objects, in Helidon and again in gRPC or Jersey. */
+    private static final int HEADER_EXPANSION = 16;
 
     private final GuardedConnection connection;
     private final Charge charge;
@@ -49,9 +52,10 @@ public final class GuardedStream {
             GuardedConnection connection,
             ListenerMemory memory,
             boolean requestEnded,
+            int headerBytes,
             Runnable unregister) {
         GuardedStream stream = new GuardedStream(connection, memory, requestEnded, unregister);
-        if (stream.charge.add(STREAM_BYTES)) return stream;
+        if (stream.charge.add(STREAM_BYTES + (long) HEADER_EXPANSION * headerBytes)) return stream;
         throw new CloseConnectionException("too many streams");
     }
 

@@ -10,6 +10,9 @@ final class Http1Input {
     /** Each read is retained as an array in a list node. */
     private static final int READ_OVERHEAD_BYTES = 64;
 
+    /** Each line of an incomplete request head is retained as several objects. */
+    private static final int FIELD_OVERHEAD_BYTES = 256;
+
     private final GuardedConnection connection;
     private final DataReader input;
     private final DataReader reader = DataReader.create(this::read);
@@ -39,6 +42,9 @@ final class Http1Input {
         input.ensureAvailable();
         byte[] bytes = input.readBytes(input.available());
         heldBytes += bytes.length + READ_OVERHEAD_BYTES;
+        if (!connection.hasRequests()) {
+            for (byte b : bytes) heldBytes += b == '\n' ? FIELD_OVERHEAD_BYTES : 0;
+        }
         return bytes;
     }
 }

@@ -4,6 +4,7 @@ import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.webserver.CloseConnectionException;
 import io.quorate.api.http.hpack.HpackDecoder;
+import io.quorate.api.http.hpack.ReceivedHeaders;
 import io.quorate.api.http.http2.frame.HeaderBlockAssembler;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2Frames;
@@ -39,6 +40,7 @@ final class Http2Input implements Supplier<byte[]> {
     private GuardedConnection.@Nullable Wait processing;
 
     private int lastHeadersStreamId;
+    private int lastHeadersBytes;
     private boolean lastHeadersEndedStream;
 
     Http2Input(GuardedConnection connection, DataReader input) {
@@ -129,9 +131,10 @@ final class Http2Input implements Supplier<byte[]> {
     private void onHeaderBlock(
             int streamId, boolean endStream, byte[] bytes, int offset, int length)
             throws Http2ConnectionException {
-        if (decoder.decode(bytes, offset, length).isTooLarge())
-            throw new CloseConnectionException("header list too large");
+        ReceivedHeaders headers = decoder.decode(bytes, offset, length);
+        if (headers.isTooLarge()) throw new CloseConnectionException("header list too large");
         lastHeadersStreamId = streamId;
+        lastHeadersBytes = headers.listBytes();
         lastHeadersEndedStream = endStream;
         if (endStream) endRequest(streamId);
     }
@@ -145,7 +148,7 @@ final class Http2Input implements Supplier<byte[]> {
     void startStream(Runnable task) {
         if (connection.stream(lastHeadersStreamId) != null)
             throw new CloseConnectionException("stream ID reused");
-        connection.startStream(lastHeadersStreamId, lastHeadersEndedStream, task);
+        connection.startStream(lastHeadersStreamId, lastHeadersEndedStream, lastHeadersBytes, task);
     }
 
     /**
