@@ -96,6 +96,7 @@
     <httpcore.version>5.4.4</httpcore.version>
     <jackson.version>3.3.0</jackson.version>
     <nimbus.version>10.10</nimbus.version>
+    <unboundid.version>7.0.6</unboundid.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <logback.version>1.6.8</logback.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -333,6 +334,11 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.unboundid</groupId>
+        <artifactId>unboundid-ldapsdk</artifactId>
+        <version>${unboundid.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
@@ -1069,6 +1075,9 @@
         <module>spi/transport-tck</module>
         <module>spi/discovery-tck</module>
         <module>backends/encryption</module>
+        <module>spi/authentication-tck</module>
+        <module>distribution/plugins/ldap</module>
+        <module>distribution/plugins/oidc</module>
         <module>transports/hazelcast</module>
         <module>spi/service-tck</module>
         <module>distribution/plugins/registry</module>

@@ -104,6 +104,21 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- A directory server and a token issuer. Tests also install both plugins. -->
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-plugins-ldap</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-plugins-oidc</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- Build order only: tests install this transport as a plugin. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-hazelcast</artifactId>

@@ -363,6 +363,19 @@ final class MixedClusterApplyTest {
     }
 
     @Test
+    void entryOfAnExternalUserIsAppliedOnlyAtVersion3() {
+        var caller = new Caller("ldap:alice", 1, List.of("app"));
+        for (int version : new int[] {2, 3, 0}) {
+            changeProtocol(version);
+            var grant = new Command.LeaseGrant(100 + version, 60);
+            append(EntryType.NORMAL, CommandCodec.encode(1, grant, caller));
+            LogReplayer.replay(log, state, any -> true);
+
+            assertEquals(version == 3, state.lease(grant.id()).isPresent());
+        }
+    }
+
+    @Test
     void laterProtocolVersionStopsTheMember() {
         assertStopsWithoutApplying(
                 "upgrade this member", () -> changeProtocol(ClusterProtocol.LATEST + 1));

@@ -16,10 +16,10 @@
  *       methods added to interfaces have default implementations, and records keep their
  *       constructors.
  *   <li><b>Types that plugins switch over are closed within a major version</b>: {@code
- *       WriteBatch.Op} and {@code StorageProvider.Part} gain no new cases. Otherwise a switch that
- *       was exhaustive at compile time would throw {@link java.lang.MatchException} in the middle
- *       of a commit. Types that plugins only create and the server switches over, such as {@code
- *       StorageException}, may gain cases.
+ *       WriteBatch.Op}, {@code StorageProvider.Part} and {@code Credentials} gain no new cases.
+ *       Otherwise a switch that was exhaustive at compile time would throw {@link
+ *       java.lang.MatchException} in the middle of a commit. Types that plugins only create and the
+ *       server switches over, such as {@code StorageException}, may gain cases.
  *   <li><b>{@link io.quorate.spi.plugin.Experimental} APIs are exempt.</b> They may change or be
  *       removed in any release, up to the SPI version that the annotation names. Every other
  *       exported API is {@link io.quorate.spi.plugin.Stable}, whether or not it is annotated.

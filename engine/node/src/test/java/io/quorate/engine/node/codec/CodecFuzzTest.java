@@ -100,6 +100,7 @@ class CodecFuzzTest {
                         new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE)),
                         new Command.V2Write(new V2Command.Set("/1/a", "b", false, 0, false, 1)),
                         new AuthCommand.UserAdd("alice", "", true),
+                        new AuthCommand.ExternalLogin("ldap:bob", List.of("reader"), 60, "p"),
                         new AuthCommand.RoleGrantPermission(
                                 "reader", Optional.of(new Permission(0, KEY, EMPTY))))
                 .map(command -> CommandCodec.encode(1, command, new Caller("root", 2)))

@@ -92,8 +92,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the limit for each of the small structures outside the shares: the auth tokens and
-     * the audit queue.
+     * Returns the limit for each of the small structures outside the shares: the auth tokens, the
+     * bearer tokens of external users and the audit queue.
      */
     public long auxiliaryBytes() {
         return heapBytes / 64;

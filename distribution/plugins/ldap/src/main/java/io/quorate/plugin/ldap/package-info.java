@@ -1,0 +1,2 @@
+/** The {@code ldap} authentication plugin, built on the UnboundID LDAP SDK. */
+package io.quorate.plugin.ldap;

@@ -1,0 +1,138 @@
+package io.quorate.plugin.oidc;
+
+import static java.lang.System.Logger.Level.WARNING;
+
+import com.nimbusds.jose.KeySourceException;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKSelector;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.source.JWKSource;
+import com.nimbusds.jose.proc.SecurityContext;
+import com.nimbusds.jose.util.DefaultResourceRetriever;
+import com.nimbusds.jose.util.JSONObjectUtils;
+import com.nimbusds.jose.util.ResourceRetriever;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.net.URI;
+import java.text.ParseException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+
+/**
+ * The signing keys of the issuer. Thread-safe.
+ *
+ * <p>The keys are fetched when they are first needed, when they are due for a refresh, and when a
+ * token refers to an unknown key. Anyone can present such a token, so attempts are rate-limited.
+ * Neither that limit nor a fetch by another thread affects a token whose key is cached.
+ */
+final class IssuerKeys implements JWKSource<SecurityContext> {
+    private static final System.Logger LOG = System.getLogger("io.quorate.plugin.oidc");
+
+    private static final int MAX_RESPONSE_BYTES = 512 << 10;
+
+    private record CachedKeys(JWKSet keys, long fetchedAtNanos) {}
+
+    private final OidcSettings settings;
+    private final ResourceRetriever retriever;
+    private final LongSupplier nanoTime;
+    private final ReentrantLock fetchLock = new ReentrantLock();
+    private volatile @Nullable CachedKeys cached;
+    private volatile String lastFailure = "";
+
+    /** Guarded by {@link #fetchLock}. */
+    private long nextFetchNanos;
+
+    IssuerKeys(OidcSettings settings, LongSupplier nanoTime) {
+        this.settings = settings;
+        this.nanoTime = nanoTime;
+        this.nextFetchNanos = nanoTime.getAsLong();
+        int timeoutMillis = Math.toIntExact(settings.timeout().toMillis());
+        this.retriever =
+                new DefaultResourceRetriever(
+                        timeoutMillis, timeoutMillis, MAX_RESPONSE_BYTES, true, settings.tls());
+    }
+
+    /**
+     * Returns the matching keys.
+     *
+     * @throws KeySourceException if no keys were fetched within their maximum age
+     */
+    @Override
+    public List<JWK> get(JWKSelector selector, @Nullable SecurityContext context)
+            throws KeySourceException {
+        if (lacksKey(selector, settings.maxKeyAge())) {
+            try {
+                fetchLock.lockInterruptibly();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new KeySourceException("interrupted while the keys were being fetched", e);
+            }
+            try {
+                fetchIfAllowed();
+            } finally {
+                fetchLock.unlock();
+            }
+        } else if (lacksKey(selector, settings.refreshInterval()) && fetchLock.tryLock()) {
+            try {
+                fetchIfAllowed();
+            } finally {
+                fetchLock.unlock();
+            }
+        }
+        JWKSet keys = keysNotOlderThan(settings.maxKeyAge());
+        if (keys == null) {
+            throw new KeySourceException(
+                    "cannot fetch the keys of " + settings.issuer() + ": " + lastFailure);
+        }
+        return selector.select(keys);
+    }
+
+    /** Returns whether the cache lacks a matching key of at most this age. */
+    private boolean lacksKey(JWKSelector selector, Duration maxAge) {
+        JWKSet keys = keysNotOlderThan(maxAge);
+        return keys == null || selector.select(keys).isEmpty();
+    }
+
+    private @Nullable JWKSet keysNotOlderThan(Duration maxAge) {
+        CachedKeys current = cached;
+        return current != null && nanoTime.getAsLong() - current.fetchedAtNanos <= maxAge.toNanos()
+                ? current.keys
+                : null;
+    }
+
+    private void fetchIfAllowed() {
+        if (nanoTime.getAsLong() - nextFetchNanos < 0) return;
+        try {
+            URI url = settings.jwksUrl().isPresent() ? settings.jwksUrl().get() : discoverJwksUrl();
+            cached = new CachedKeys(JWKSet.parse(download(url)), nanoTime.getAsLong());
+        } catch (IOException | ParseException | RuntimeException e) {
+            lastFailure = e.toString();
+            LOG.log(WARNING, "authentication plugin oidc cannot fetch the issuer's keys: " + e);
+        } finally {
+            nextFetchNanos = nanoTime.getAsLong() + settings.minFetchInterval().toNanos();
+        }
+    }
+
+    /** Implements OpenID Connect Discovery 1.0, section 4. */
+    private URI discoverJwksUrl() throws IOException, ParseException {
+        String issuer = settings.issuer();
+        URI url = URI.create(issuer.replaceFirst("/$", "") + "/.well-known/openid-configuration");
+        Map<String, Object> metadata = JSONObjectUtils.parse(download(url));
+        if (!issuer.equals(metadata.get("issuer"))) {
+            throw new IOException(url + " names another issuer; the setting must match it exactly");
+        }
+        return OidcSettings.parseSecureUrl(String.valueOf(metadata.get("jwks_uri")))
+                .filter(jwksUrl ->
+                        jwksUrl.getScheme().equals("https") || url.getScheme().equals("http"))
+                .orElseThrow(() -> new IOException(url + " has no jwks_uri that uses HTTPS"));
+    }
+
+    private String download(URI url) throws IOException {
+        return retriever.retrieveResource(url.toURL()).getContent();
+    }
+}

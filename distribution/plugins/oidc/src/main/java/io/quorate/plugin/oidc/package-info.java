@@ -1,0 +1,2 @@
+/** The {@code oidc} authentication plugin, built on Nimbus JOSE+JWT. */
+package io.quorate.plugin.oidc;
