@@ -154,6 +154,7 @@ final class ChunkedValues {
      */
     private static void copy(
             ByteIterable stored, int position, byte[] target, int offset, int count) {
+        if (count == 0) return; // skipping would read the pages up to the position
         long address = logAddress(stored) + position;
         ByteIterator source = stored.iterator();
         if (position > 0) source.skip(position);
