@@ -35,6 +35,7 @@ final class GuardedContext extends ForwardingConnectionContext {
         this.reader = reader;
         this.frames = frames;
         this.writer = new TimedWriter(delegate.dataWriter());
+        if (frames != null) frames.writeTo(writer::writeNow);
     }
 
     @Override
@@ -52,7 +53,7 @@ final class GuardedContext extends ForwardingConnectionContext {
         return frames == null ? super.executor() : new StreamExecutor(frames);
     }
 
-    /** Writes synchronously, within the stall timeout. */
+    /** Writes one buffer at a time, within the stall timeout. */
     private final class TimedWriter implements DataWriter {
         private final DataWriter delegate;
 
@@ -76,7 +77,7 @@ final class GuardedContext extends ForwardingConnectionContext {
         }
 
         @Override
-        public void writeNow(BufferData buffer) {
+        public synchronized void writeNow(BufferData buffer) {
             try (var _ = connection.beginWait()) {
                 delegate.writeNow(frames == null ? buffer : frames.observeOutbound(buffer));
             }

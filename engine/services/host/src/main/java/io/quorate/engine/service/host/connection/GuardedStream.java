@@ -31,6 +31,7 @@ public final class GuardedStream {
     // Guarded by this.
     private boolean requestEnded;
     private boolean threadEnded;
+    private boolean reset;
     private GuardedConnection.@Nullable Wait endWait;
 
     private GuardedStream(
@@ -82,6 +83,24 @@ public final class GuardedStream {
     synchronized void onRequestEnd() {
         requestEnded = true;
         releaseIfEnded();
+    }
+
+    /** Returns whether the client has reset the stream. */
+    synchronized boolean isReset() {
+        return reset;
+    }
+
+    /**
+     * Records a reset by the client, and returns whether Helidon needs it to release the stream.
+     */
+    boolean onReset() {
+        boolean needed;
+        synchronized (this) {
+            needed = !reset && !(requestEnded && endWait != null);
+            reset = true;
+        }
+        cancel();
+        return needed;
     }
 
     /** Records that the client has reset the stream or disconnected. */

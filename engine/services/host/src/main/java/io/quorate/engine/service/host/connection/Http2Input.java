@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -39,6 +40,7 @@ final class Http2Input implements Supplier<byte[]> {
      */
     private GuardedConnection.@Nullable Wait processing;
 
+    private Consumer<BufferData> output = frame -> {};
     private int lastHeadersStreamId;
     private int lastHeadersBytes;
     private boolean lastHeadersEndedStream;
@@ -46,6 +48,14 @@ final class Http2Input implements Supplier<byte[]> {
     Http2Input(GuardedConnection connection, DataReader input) {
         this.connection = connection;
         this.input = input;
+    }
+
+    /**
+     * Sets the writer that returns the credit of discarded frames. It must call {@link
+     * #observeOutbound}.
+     */
+    void writeTo(Consumer<BufferData> writer) {
+        output = writer;
     }
 
     @Override
@@ -94,7 +104,15 @@ final class Http2Input implements Supplier<byte[]> {
                 case Http2Frames.DATA -> {
                     if (receiveWindow.addAndGet(-length) < 0)
                         throw new CloseConnectionException("window exceeded");
-                    if ((flags & Http2Frames.FLAG_END_STREAM) != 0) endRequest(streamId);
+                    GuardedStream stream = connection.stream(streamId);
+                    if (stream == null || stream.isReset()) {
+                        // Netty can send data after its own reset, for which Helidon ends the
+                        // connection.
+                        if (length > 0)
+                            output.accept(BufferData.create(Http2Frames.windowUpdate(0, length)));
+                        return false;
+                    }
+                    if ((flags & Http2Frames.FLAG_END_STREAM) != 0) stream.onRequestEnd();
                 }
                 case Http2Frames.HEADERS -> onHeaders(frame, flags, streamId);
                 case Http2Frames.CONTINUATION ->
@@ -102,8 +120,7 @@ final class Http2Input implements Supplier<byte[]> {
                 case Http2Frames.RST_STREAM -> {
                     // Helidon ends the connection if a reset crosses the end of the response.
                     GuardedStream stream = connection.stream(streamId);
-                    if (stream == null) return false;
-                    stream.cancel();
+                    return stream != null && stream.onReset();
                 }
                 case Http2Frames.GOAWAY -> {
                     // The client closes the socket once it has its responses (ADR 4, D23).

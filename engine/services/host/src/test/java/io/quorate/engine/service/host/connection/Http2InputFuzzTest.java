@@ -1,9 +1,9 @@
 package io.quorate.engine.service.host.connection;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.webserver.CloseConnectionException;
 import io.quorate.api.http.http2.frame.Http2Frames;
@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.util.Iterator;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** Tests the frame guard on its own; no input reaches Helidon's HTTP/2 connection. */
@@ -44,18 +45,27 @@ class Http2InputFuzzTest {
                             <= Http2Frames.HEADER_BYTES + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
     }
 
+    static List<byte[]> framesSeeds() {
+        return List.of(Http2Frames.settings(), Http2Frames.ping(false, 1));
+    }
+
     @Test
-    void dataIsAcceptedOnlyWithinTheWindow() {
+    void dataOfAnEndedStreamIsDiscardedButCountsAgainstTheWindow() {
         int length = Http2Frames.DEFAULT_MAX_FRAME_BYTES;
-        ByteBuffer frames = ByteBuffer.allocate(5 * (Http2Frames.HEADER_BYTES + length));
-        while (frames.hasRemaining())
+        byte[] ping = Http2Frames.ping(false, 1);
+        ByteBuffer frames =
+                ByteBuffer.allocate(4 * (Http2Frames.HEADER_BYTES + length) + ping.length);
+        for (int i = 0; i < 4; i++) {
             frames.putInt(length << 8 | Http2Frames.DATA)
                     .put((byte) 0)
                     .putInt(1)
                     .put(new byte[length]);
-        Http2Input input = open(frames.array());
-        input.observeOutbound(BufferData.create(Http2Frames.windowUpdate(0, 1)));
-        for (int i = 0; i < 4; i++) input.get();
-        assertThrows(CloseConnectionException.class, input::get);
+        }
+        frames.put(ping);
+
+        Http2Input withCredit = open(frames.array());
+        withCredit.writeTo(withCredit::observeOutbound);
+        assertArrayEquals(ping, withCredit.get());
+        assertThrows(CloseConnectionException.class, open(frames.array())::get);
     }
 }
