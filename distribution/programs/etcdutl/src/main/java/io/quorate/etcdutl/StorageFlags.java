@@ -83,12 +83,12 @@ final class StorageFlags {
                         STORAGE_PLUGIN_FLAGS.contains(flag)
                                 && flags.isSet(flag)
                                 && !flags.getString(flag).isEmpty());
-        return forNewData(recorded, Set.copyOf(sourcePlugins.values()), flags, installation);
+        return build(recorded, Set.copyOf(sourcePlugins.values()), flags, installation);
     }
 
     /** Returns the configuration for a new data directory. */
     static ServerConfig.Storage forNewData(FlagValues flags, Installation installation) {
-        return forNewData(Map.of(), Set.of(), flags, installation);
+        return build(Map.of(), Set.of(), flags, installation);
     }
 
     /**
@@ -98,7 +98,7 @@ final class StorageFlags {
      * @param keptPlugins plugins that take the place of flags, by flag name
      * @param sourcePlugins further plugins that need their settings
      */
-    private static ServerConfig.Storage forNewData(
+    private static ServerConfig.Storage build(
             Map<String, String> keptPlugins,
             Set<String> sourcePlugins,
             FlagValues flags,
