@@ -35,6 +35,7 @@
     <module>spi/authentication</module>
     <module>spi/audit</module>
     <module>spi/service</module>
+    <module>spi/admission</module>
     <module>api/internal/metrics</module>
     <module>engine/services/common</module>
     <module>engine/raft</module>
@@ -95,6 +96,7 @@
     <selenium.version>4.53.0</selenium.version>
     <httpcore.version>5.4.4</httpcore.version>
     <jackson.version>3.3.0</jackson.version>
+    <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <nimbus.version>10.10</nimbus.version>
     <unboundid.version>7.0.6</unboundid.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -329,6 +331,27 @@
         <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.networknt</groupId>
+        <artifactId>json-schema-validator</artifactId>
+        <version>${json-schema-validator.version}</version>
+        <exclusions>
+          <!-- Needed only for YAML and for format assertions. -->
+          <exclusion>
+            <groupId>tools.jackson.dataformat</groupId>
+            <artifactId>jackson-dataformat-yaml</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.ethlo.time</groupId>
+            <artifactId>itu</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
@@ -631,6 +654,16 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-spi-audit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-admission</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-admission-tck</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -1072,6 +1105,7 @@
       </activation>
       <modules>
         <module>spi/storage-tck</module>
+        <module>spi/admission-tck</module>
         <module>spi/transport-tck</module>
         <module>spi/discovery-tck</module>
         <module>backends/encryption</module>
@@ -1081,6 +1115,7 @@
         <module>transports/hazelcast</module>
         <module>spi/service-tck</module>
         <module>distribution/plugins/registry</module>
+        <module>distribution/plugins/schema</module>
         <module>engine/testing/history-checker</module>
         <module>engine/testing/simulator</module>
         <module>distribution/bom</module>

@@ -33,11 +33,6 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-v2</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

@@ -18,25 +18,36 @@
   </properties>
 
   <dependencies>
+    <!-- Optional dependencies do not reach applications. They are nested in the jar instead; see ServerLoader. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-server</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-v2</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-memory</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-file</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-tcp</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-discovery-static</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -49,4 +60,32 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>nest-libraries</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <overWriteSnapshots>true</overWriteSnapshots>
+              <outputDirectory>${project.build.outputDirectory}/META-INF/quorate-embedded/lib</outputDirectory>
+              <outputFile>${project.build.outputDirectory}/META-INF/quorate-embedded/index.txt</outputFile>
+              <prefix>lib</prefix>
+              <fileSeparator>/</fileSeparator>
+              <pathSeparator>,</pathSeparator>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

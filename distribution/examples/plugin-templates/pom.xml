@@ -17,6 +17,8 @@
 
   <properties>
     <quorate.version>0.1.0-SNAPSHOT</quorate.version>
+    <!-- The TCKs run on JUnit 5.11 and later. -->
+    <junit.version>6.1.3</junit.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -37,7 +39,7 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>6.1.3</version>
+      <version>${junit.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

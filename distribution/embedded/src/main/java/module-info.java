@@ -4,12 +4,17 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.embedded {
     requires static transitive org.jspecify;
-    requires io.quorate.engine.server;
-    // Plugins are loaded as services; requiring them makes build tools put them on the module path.
-    requires io.quorate.backend.file;
-    requires io.quorate.backend.memory;
-    requires io.quorate.discovery.fixed;
-    requires io.quorate.transport.tcp;
+    // The JDK modules that the server's libraries use in their own class loader.
+    requires java.se;
+    requires jdk.management;
+    requires jdk.net;
+    requires jdk.unsupported;
+    // These are nested in the jar, and are dependencies only while this module is being built.
+    requires static io.quorate.backend.file;
+    requires static io.quorate.backend.memory;
+    requires static io.quorate.discovery.fixed;
+    requires static io.quorate.engine.server;
+    requires static io.quorate.transport.tcp;
 
     exports io.quorate.embedded;
 }

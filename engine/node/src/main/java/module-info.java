@@ -12,6 +12,7 @@ module io.quorate.engine.node {
     requires transitive io.quorate.engine.state;
     requires transitive io.quorate.engine.auth;
     requires transitive io.quorate.api.metrics;
+    requires transitive io.quorate.spi.admission;
     requires transitive io.quorate.spi.storage;
     requires transitive io.quorate.spi.transport;
     requires transitive io.quorate.api.http.client;
@@ -19,6 +20,7 @@ module io.quorate.engine.node {
     requires transitive io.quorate.api.common;
 
     exports io.quorate.engine.node;
+    exports io.quorate.engine.node.admission;
     exports io.quorate.engine.node.apply;
     exports io.quorate.engine.node.codec;
     exports io.quorate.engine.node.config;

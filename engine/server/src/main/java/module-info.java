@@ -39,6 +39,7 @@ module io.quorate.engine.server {
 
     uses io.quorate.engine.service.extension.HttpExtension;
     uses io.quorate.engine.service.extension.ServiceHost;
+    uses io.quorate.spi.admission.AdmissionProvider;
     uses io.quorate.spi.audit.AuditProvider;
     uses io.quorate.spi.authentication.AuthenticationProvider;
     uses io.quorate.spi.discovery.DiscoveryProvider;

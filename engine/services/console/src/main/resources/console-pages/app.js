@@ -4,6 +4,9 @@ import { html, navigate, render, useAction, useEffect, useEvent, useQuery, useRo
 import { ErrorMessage, Icon, QueryResult } from './components/common.js';
 import Cluster from './screens/cluster.js';
 
+// The server writes the name of the distribution into the title of the page.
+const PRODUCT = document.title;
+
 // Each screen is the default export of screens/NAME.js, which is loaded on first use.
 const SCREENS = [
   { name: 'cluster', title: 'Cluster' },
@@ -41,7 +44,7 @@ function Login({ onDone }) {
   return html`
     <form class="login card" onSubmit=${login.run}>
       <img src="logo.svg" alt="" width="44" height="44" />
-      <h1>Log in to Quorate</h1>
+      <h1>Log in to ${PRODUCT}</h1>
       <p class="muted">Your roles determine what you can see. Closing or reloading this page logs you out.</p>
       <label>User<input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label>
       <label>Password<input name="password" type="password" autocomplete="current-password" required /></label>
@@ -56,12 +59,12 @@ function Layout({ session }) {
   const { name, title } = screens.find(screen => screen.name === route.screen) ?? screens[0];
   const module = useQuery(() => import(`./screens/${name}.js`), [name]);
   const Screen = name === 'cluster' ? Cluster : module.data?.default;
-  useEffect(() => void (document.title = `${title} · Quorate`), [title]);
+  useEffect(() => void (document.title = `${title} · ${PRODUCT}`), [title]);
   useEvent('keydown', event => handleShortcut(event, screens));
   return html`
     <div class="layout">
       <aside>
-        <a class="brand" href="#cluster"><img src="logo.svg" alt="" width="26" height="26" />Quorate</a>
+        <a class="brand" href="#cluster"><img src="logo.svg" alt="" width="26" height="26" />${PRODUCT}</a>
         <nav aria-label="Screens">
           ${screens.map((screen, i) => html`
             <a href="#${screen.name}" aria-current=${screen.name === name ? 'page' : null}>

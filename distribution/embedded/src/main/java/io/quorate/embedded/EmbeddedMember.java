@@ -1,13 +1,7 @@
 package io.quorate.embedded;
 
-import io.quorate.api.common.MemberUrl;
-import io.quorate.engine.server.EtcdServer;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.embedded.internal.RunningMember;
+import io.quorate.embedded.internal.ServerLoader;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,22 +12,26 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A restartable member of an {@link EmbeddedCluster}. Guarded by the cluster's lock. */
 final class EmbeddedMember {
-    private final ServerConfig config;
+    private final String name;
+    private final String endpoint;
+    private final Supplier<RunningMember> starter;
 
     /** Null while the member is stopped. */
-    private @Nullable EtcdServer server;
+    private @Nullable RunningMember server;
 
-    private EmbeddedMember(ServerConfig config) {
-        this.config = config;
+    private EmbeddedMember(String name, String endpoint, Supplier<RunningMember> starter) {
+        this.name = name;
+        this.endpoint = endpoint;
+        this.starter = starter;
     }
 
     /**
@@ -43,78 +41,75 @@ final class EmbeddedMember {
      *     of several
      */
     static List<EmbeddedMember> initialMembers(int size, String storage, Path directory) {
-        Map<String, MemberUrl> peerUrlsByName = new LinkedHashMap<>();
+        Map<String, String> peerUrlsByName = new LinkedHashMap<>();
         for (int i = 0; i < size; i++) peerUrlsByName.put("member-" + i, freeUrl());
         String initialCluster =
                 peerUrlsByName.keySet().stream()
                         .map(name -> name + "=" + peerUrlsByName.get(name))
                         .collect(Collectors.joining(","));
         // A unique cluster token isolates this cluster from earlier ones that used the same ports.
-        Bootstrap bootstrap = new Bootstrap(initialCluster, false, UUID.randomUUID().toString());
+        String token = UUID.randomUUID().toString();
         List<EmbeddedMember> members = new ArrayList<>();
-        for (String name : peerUrlsByName.keySet()) {
-            List<MemberUrl> peerUrls = List.of(peerUrlsByName.get(name));
-            List<MemberUrl> clientUrls = List.of(freeUrl());
+        peerUrlsByName.forEach((name, peerUrl) -> {
+            String clientUrl = freeUrl();
+            Path dataDir = size == 1 ? directory : directory.resolve(name);
             members.add(
                     new EmbeddedMember(
-                            new ServerConfig(
-                                    name,
-                                    size == 1 ? directory : directory.resolve(name),
-                                    Optional.empty(),
-                                    new Addresses(
-                                            peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
-                                    bootstrap,
-                                    Raft.DEFAULT,
-                                    Limits.DEFAULT,
-                                    Storage.of(storage))));
-        }
+                            name,
+                            clientUrl,
+                            () ->
+                                    ServerLoader.start(
+                                            name,
+                                            dataDir,
+                                            storage,
+                                            peerUrl,
+                                            clientUrl,
+                                            initialCluster,
+                                            token)));
+        });
         return List.copyOf(members);
     }
 
-    private static MemberUrl freeUrl() {
-        return MemberUrl.parse("http://" + PortAllocator.HOST + ":" + PortAllocator.nextFreePort());
+    private static String freeUrl() {
+        return "http://" + PortAllocator.HOST + ":" + PortAllocator.nextFreePort();
     }
 
     String endpoint() {
-        return config.addresses().advertiseClient().getFirst().text();
+        return endpoint;
     }
 
     boolean isRunning() {
-        return server != null && !server.terminated().isDone();
+        return server != null && !server.isTerminated();
     }
 
     /** Returns whether this member regards {@code leader} as its leader. Both must be running. */
     boolean recognizesAsLeader(EmbeddedMember leader) {
-        return runningServer().node().leader() == leader.runningServer().node().memberId();
+        return runningServer().leaderId() == leader.runningServer().id();
     }
 
     void start() {
-        if (server == null) server = EtcdServer.start(config);
+        if (server == null) server = starter.get();
     }
 
     void awaitReady(Duration timeout) {
         try {
             runningServer().ready().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IllegalStateException(
-                    config.name() + " did not become ready; see the server log", e);
+            throw new IllegalStateException(name + " did not become ready; see the server log", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(
-                    "interrupted while waiting for " + config.name() + " to start", e);
+                    "interrupted while waiting for " + name + " to start", e);
         }
     }
 
     void stop() {
         if (server == null) return;
-        // Skip the leadership transfer: the transferee may have just stopped, and the transfer
-        // would then time out.
-        server.node().skipLeadershipTransfer();
-        server.close();
+        server.stop();
         server = null;
     }
 
-    private EtcdServer runningServer() {
+    private RunningMember runningServer() {
         return Objects.requireNonNull(server, "the member is stopped");
     }
 }

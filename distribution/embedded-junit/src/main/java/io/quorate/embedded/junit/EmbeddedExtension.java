@@ -3,8 +3,11 @@ package io.quorate.embedded.junit;
 import io.quorate.embedded.EmbeddedCluster;
 import io.quorate.embedded.EmbeddedServer;
 
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.Store;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
@@ -20,8 +23,12 @@ import java.util.function.Supplier;
  * {@code @BeforeEach} and {@code @AfterEach} methods. An instance injected into a
  * {@code @BeforeAll} method is instead shared by all tests of the class. Supports parallel test
  * execution.
+ *
+ * <p>Runs on JUnit 5.11 and later. JUnit 5.11 resolves constructor parameters in the scope of the
+ * class, so there an instance injected into a constructor is shared by all tests of the class too.
  */
-public final class EmbeddedExtension implements ParameterResolver {
+public final class EmbeddedExtension
+        implements ParameterResolver, AfterEachCallback, AfterAllCallback {
     private static final Namespace NAMESPACE = Namespace.create(EmbeddedExtension.class);
     private static final Map<Class<?>, Supplier<AutoCloseable>> FACTORIES =
             Map.of(
@@ -30,6 +37,7 @@ public final class EmbeddedExtension implements ParameterResolver {
                     EmbeddedCluster.class,
                     () -> EmbeddedCluster.of(3));
 
+    /** JUnit 5.11 does not have this method and never calls it. */
     @Override
     public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
         return ExtensionContextScope.TEST_METHOD;
@@ -40,15 +48,38 @@ public final class EmbeddedExtension implements ParameterResolver {
         return FACTORIES.containsKey(parameter.getParameter().getType());
     }
 
-    /**
-     * Returns the instance for the current scope. A JUnit store falls back to the store of the test
-     * class, and closes its values when its scope ends.
-     */
+    /** Returns the instance for the current scope. A store falls back to that of the test class. */
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        return context.getStore(NAMESPACE)
-                .computeIfAbsent(
-                        parameter.getParameter().getType(),
-                        type -> Objects.requireNonNull(FACTORIES.get(type)).get());
+        Class<?> type = parameter.getParameter().getType();
+        Store store = context.getStore(NAMESPACE);
+        // JUnit 5 and 6 have no atomic operation in common that is not deprecated.
+        synchronized (context) {
+            Object instance = store.get(type);
+            if (instance == null) {
+                instance = Objects.requireNonNull(FACTORIES.get(type)).get();
+                store.put(type, instance);
+            }
+            return instance;
+        }
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) throws Exception {
+        closeInstances(context);
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) throws Exception {
+        closeInstances(context);
+    }
+
+    /** Closes the instances of exactly this scope, which JUnit itself does only since 5.13. */
+    private static void closeInstances(ExtensionContext context) throws Exception {
+        for (Class<?> type : FACTORIES.keySet()) {
+            if (context.getStore(NAMESPACE).remove(type) instanceof AutoCloseable instance) {
+                instance.close();
+            }
+        }
     }
 }

@@ -26,7 +26,7 @@ final class InstallationAssembler {
      */
     private static final Pattern PLUGIN_FLAG =
             Pattern.compile(
-                    "--(storage-log|storage-state|storage-decorator|transport|authentication-plugin|discovery-plugin|service-plugin|audit-plugin)"
+                    "--(storage-log|storage-state|storage-decorator|transport|authentication-plugin|discovery-plugin|service-plugin|audit-plugin|admission-plugin)"
                             + " '([^ ']+)'");
 
     private final Recipe recipe;

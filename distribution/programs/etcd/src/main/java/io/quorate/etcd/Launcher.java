@@ -155,6 +155,7 @@ public final class Launcher {
                             parsedArguments,
                             CommandLine.redact(arguments, ServerFlag::redactForHttp));
             logArguments(arguments);
+            DistributionDefaults.read(home).product().ifPresent(this::logProduct);
             return Optional.of(config);
         } catch (ShadowedVariableException e) {
             log.fatal(String.valueOf(e.getMessage()), "environment-variable", e.variableName);
@@ -199,6 +200,15 @@ public final class Launcher {
         DistributionConfig distribution = DistributionDefaults.read(home);
         RecordedPlugins.apply(distribution, values);
         DistributionDefaults.apply(distribution, values, log);
+    }
+
+    private void logProduct(DistributionConfig.Product product) {
+        log.info(
+                "starting custom distribution",
+                "product",
+                product.name(),
+                "product-version",
+                product.version());
     }
 
     private void logArguments(List<String> arguments) {

@@ -7,6 +7,7 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.node.admission.AdmissionGate;
 import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
@@ -58,6 +59,7 @@ public final class Node implements AutoCloseable {
     private final ClusterSettings clusterSettings;
     private final NodeRuntime runtime;
     private final NodeComponents components;
+    private final AdmissionGate admission;
     private final Ticker.Handle tickHandle;
     private final PeriodicTasks periodicTasks;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -147,6 +149,8 @@ public final class Node implements AutoCloseable {
                         listener,
                         runtime,
                         this::halt);
+        this.admission =
+                new AdmissionGate(state(), this::readBarrier, components.proposer::propose);
         NodeGauges.register(registry, this);
         components.metrics.reloadStateGauges(memberId(), state());
         this.tickHandle = runtime.ticker().start(config.tick(), this::tick);
@@ -231,7 +235,8 @@ public final class Node implements AutoCloseable {
      * <ul>
      *   <li>the error with which the state machine rejected the command;
      *   <li>NO_SPACE, after the alarm has been raised;
-     *   <li>OVERLOADED, TOO_MANY_REQUESTS or REQUEST_TOO_LARGE, in which case nothing was proposed;
+     *   <li>ADMISSION_DENIED, ADMISSION_FAILED, OVERLOADED, TOO_MANY_REQUESTS or REQUEST_TOO_LARGE,
+     *       in which case nothing was proposed;
      *   <li>TIMEOUT or STOPPED, in which case the command may still be applied, at most once.
      * </ul>
      *
@@ -240,7 +245,7 @@ public final class Node implements AutoCloseable {
      * @param caller the issuer, whose permissions are checked when the command is applied
      */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
-        return components.proposer.propose(command, caller);
+        return admission.propose(command, caller, caller.user());
     }
 
     /**
@@ -248,7 +253,7 @@ public final class Node implements AutoCloseable {
      * {@link #propose(Command, Caller)}.
      */
     public CompletableFuture<Result> propose(Command command) {
-        return components.proposer.propose(command);
+        return propose(command, Caller.ANONYMOUS);
     }
 
     /**
@@ -342,6 +347,11 @@ public final class Node implements AutoCloseable {
     /** Grants a lease without credentials. See {@link #grantLease(long, long, Caller)}. */
     public CompletableFuture<Result> grantLease(long id, long ttlSeconds) {
         return grantLease(id, ttlSeconds, Caller.ANONYMOUS);
+    }
+
+    /** Returns the component that submits the writes of clients to admission plugins. */
+    public AdmissionGate admission() {
+        return admission;
     }
 
     /** Returns the component that resolves auth tokens to users. */

@@ -8,6 +8,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.admission.AdmissionChain;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.inject.ServerComponent;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
@@ -60,12 +61,14 @@ public final class EtcdServer implements AutoCloseable {
     private final Node node;
     private final ClientListeners clientListeners;
     private final Optional<AuthenticationPlugins> authenticationPlugins;
+    private final Optional<AdmissionChain> admission;
 
     /** Opens storage and starts the node. The order of the calls is the start-up order. */
     private EtcdServer(ServerConfig config, ServerComponent component) {
         this.config = config;
         this.lifecycle = component.lifecycle();
         this.authenticationPlugins = component.authenticationPlugins();
+        this.admission = component.admission();
         this.peerHttp = component.peerHttp();
         this.peerNetwork = component.peerNetwork();
         this.stores = StartException.wrapConfigErrors(component::stores);
@@ -159,14 +162,17 @@ public final class EtcdServer implements AutoCloseable {
         component.clusterToJoin();
         RequestPolicies policies = component.policies();
         Optional<AuthenticationPlugins> authenticationPlugins = Optional.empty();
+        Optional<AdmissionChain> admission = Optional.empty();
         EtcdServer server;
         try {
             authenticationPlugins = component.authenticationPlugins();
+            admission = component.admission();
             component.extensionListeners().openPlugins();
             server = new EtcdServer(config, component);
         } catch (RuntimeException | Error e) {
             authenticationPlugins.ifPresent(AuthenticationPlugins::close);
             component.extensionListeners().close();
+            admission.ifPresent(AdmissionChain::close);
             policies.audit().ifPresent(AuditTrail::close);
             throw e;
         }
@@ -258,6 +264,7 @@ public final class EtcdServer implements AutoCloseable {
             } finally {
                 stores.close();
                 peerHttp.close();
+                admission.ifPresent(AdmissionChain::close);
                 authenticationPlugins.ifPresent(AuthenticationPlugins::close);
                 for (String address : peerNetwork.addresses()) {
                     LOG.log(INFO, "stopped serving peer traffic", LogFields.of("address", address));

@@ -9,6 +9,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.RotatingFile;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.config.Admission;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Addresses;
 import io.quorate.engine.server.config.ServerConfig.Audit;
@@ -74,7 +75,8 @@ class AuditTest {
                                 RotatingFile.RotationConfig.parse("{}"),
                                 Optional.of("acme"),
                                 settings),
-                        List.of()),
+                        List.of(),
+                        Admission.NONE),
                 List.of());
     }
 

@@ -1,11 +1,11 @@
 /**
  * Types shared by all plugin SPIs, and the SPI versioning rules.
  *
- * <p>Each SPI (storage, transport, discovery, audit) has its own {@code MAJOR.MINOR} version,
- * declared by the constants {@code SPI_MAJOR} and {@code SPI_MINOR} of its provider interface. The
- * SPI version describes what plugins can rely on. It is independent of the release version that the
- * artifacts carry, and many releases share one SPI version. The first release provides version 1.0
- * of each SPI. An addition to this package counts as an addition to every SPI.
+ * <p>Each SPI has its own {@code MAJOR.MINOR} version, declared by the constants {@code SPI_MAJOR}
+ * and {@code SPI_MINOR} of its provider interface. The SPI version describes what plugins can rely
+ * on. It is independent of the release version that the artifacts carry, and many releases share
+ * one SPI version. The first release provides version 1.0 of each SPI. An addition to this package
+ * counts as an addition to every SPI.
  *
  * <ul>
  *   <li><b>A plugin runs on the SPI version it was built for and on every later minor version.</b>

@@ -104,6 +104,7 @@ public final class DistributionDefaults {
             case "transport-setting" -> plugin.equals(values.string("transport"));
             case "audit-setting" -> plugin.equals(values.string("audit-plugin"));
             case "service-setting" -> values.list("service-plugin").contains(plugin);
+            case "admission-setting" -> values.list("admission-plugin").contains(plugin);
             case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values, "").plugin());
             default -> true;
         };

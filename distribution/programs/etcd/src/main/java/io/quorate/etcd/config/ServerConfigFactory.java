@@ -28,6 +28,7 @@ import io.quorate.engine.server.config.ServerConfig.Security;
 import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.policy.RequestLimit;
+import io.quorate.etcd.flags.AdmissionFlags;
 import io.quorate.etcd.flags.ExperimentalFlags;
 import io.quorate.etcd.flags.ExtensionFlags;
 import io.quorate.etcd.flags.FeatureGates;
@@ -131,7 +132,7 @@ public final class ServerConfigFactory {
                         corsOrigins(),
                         new HashSet<>(values.list("host-whitelist")),
                         values.bool("enable-grpc-gateway"),
-                        ExtensionFlags.of(values),
+                        ExtensionFlags.of(values, DistributionDefaults.read(home)),
                         discoveryRegistry(),
                         commandLine),
                 buildSecurityConfig(tlsPolicy),
@@ -141,7 +142,7 @@ public final class ServerConfigFactory {
                         values.bool("memory-mlock"),
                         values.integer("bootstrap-defrag-threshold-megabytes"),
                         memoryLimitBytes()),
-                new Policies(buildAuditConfig(), requestLimits()),
+                new Policies(buildAuditConfig(), requestLimits(), AdmissionFlags.of(values)),
                 FeatureGates.list(featureGates()));
     }
 

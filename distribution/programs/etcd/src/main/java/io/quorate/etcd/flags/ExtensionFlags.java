@@ -1,5 +1,7 @@
 package io.quorate.etcd.flags;
 
+import io.quorate.cli.system.DistributionConfig;
+import io.quorate.cli.system.DistributionConfig.Product;
 import io.quorate.engine.server.config.ServerConfig.Extensions;
 
 import java.util.HashMap;
@@ -26,7 +28,7 @@ public final class ExtensionFlags {
 
     private ExtensionFlags() {}
 
-    public static Extensions of(ParsedFlags values) {
+    public static Extensions of(ParsedFlags values, DistributionConfig distribution) {
         Map<String, Boolean> enabledByName = new HashMap<>();
         for (String name : EXTENSION_NAMES) {
             String flag = "enable-" + name;
@@ -43,7 +45,10 @@ public final class ExtensionFlags {
                 nonDefaultFlags.put(name, redactedValue(flag, values));
             }
         }
-        return new Extensions(enabledByName, nonDefaultFlags, ServiceFlags.parse(values));
+        String productName =
+                distribution.product().map(Product::name).orElse(Extensions.DEFAULT_PRODUCT_NAME);
+        return new Extensions(
+                enabledByName, nonDefaultFlags, ServiceFlags.parse(values), productName);
     }
 
     private static String redactedValue(ServerFlag flag, ParsedFlags values) {

@@ -142,6 +142,7 @@ public record ServerFlag(
         LEGACY("Legacy (etcd 3.6 and earlier)"),
         STORAGE("Storage and plugins (Quorate)"),
         EXTERNAL_AUTH("Authentication plugins (Quorate)"),
+        ADMISSION("Admission plugins (Quorate)"),
         MEMORY("Memory (Quorate)"),
         POLICY("Audit logging and rate limits (Quorate)"),
         CONSOLE("Console (Quorate)");

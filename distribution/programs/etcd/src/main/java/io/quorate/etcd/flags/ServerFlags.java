@@ -35,6 +35,7 @@ public final class ServerFlags {
                             ServiceFlags.ALL,
                             MemoryFlags.ALL,
                             ExternalAuthFlags.ALL,
+                            AdmissionFlags.ALL,
                             PolicyFlags.ALL,
                             List.of(ExtensionFlags.ENABLE_CONSOLE))
                     .flatMap(List::stream)

@@ -163,6 +163,7 @@ class FlagTableTest {
             boolean quorateOnly =
                     flag.section() == Section.STORAGE
                             || flag.section() == Section.EXTERNAL_AUTH
+                            || flag.section() == Section.ADMISSION
                             || flag.section() == Section.MEMORY
                             || flag.section() == Section.POLICY
                             || flag.section() == Section.CONSOLE

@@ -39,6 +39,11 @@ class PluginGuidesIT {
         Map<String, String> environment = new HashMap<>(VendorGuideIT.environment(directory));
         environment.keySet().removeIf(name -> name.startsWith("ETCD"));
         environment.merge("MAVEN_OPTS", " -Dtest=" + TCK_TESTS, String::concat);
+        // The other builds run the TCKs on JUnit 6.
+        environment.merge(
+                "MAVEN_OPTS",
+                " -Djunit.version=" + ExternalProjectsIT.OLDEST_JUNIT,
+                String::concat);
         // All these processes are short-lived.
         environment.put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
 

@@ -48,6 +48,10 @@ class VendorGuideIT {
             List.of(
                     "api/internal/common",
                     "spi/plugin",
+                    "spi/admission",
+                    "spi/admission-tck",
+                    "distribution/embedded",
+                    "distribution/embedded-junit",
                     "spi/storage",
                     "spi/storage-tck",
                     "backends/file",
@@ -199,7 +203,7 @@ class VendorGuideIT {
     }
 
     /** Creates a Maven repository with Quorate's artifacts and links to all others. */
-    private static Path createRepository(Path repository) throws IOException {
+    static Path createRepository(Path repository) throws IOException {
         Path userRepository = Path.of(System.getProperty("maven.repository", ""));
         linkEntries(userRepository, repository, "io");
         linkEntries(userRepository.resolve("io"), repository.resolve("io"), "quorate");

@@ -57,7 +57,7 @@ public final class ProposalValidator {
      *
      * @throws EtcdException if the command must not be proposed
      */
-    static void validate(Command command) {
+    public static void validate(Command command) {
         switch (command) {
             case Command.Put put -> RequestValidator.check(put);
             case Command.DeleteRange delete -> RequestValidator.check(delete);

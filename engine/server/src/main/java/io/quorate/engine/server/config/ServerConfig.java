@@ -180,10 +180,11 @@ public record ServerConfig(
      * The policies for all client requests.
      *
      * @param limits the rate and concurrency limits
+     * @param admission the admission plugins
      */
-    public record Policies(Audit audit, List<RequestLimit> limits) {
-        /** No auditing and no limits. */
-        public static final Policies DEFAULT = new Policies(Audit.NONE, List.of());
+    public record Policies(Audit audit, List<RequestLimit> limits, Admission admission) {
+        /** No auditing, no limits and no admission control. */
+        public static final Policies DEFAULT = new Policies(Audit.NONE, List.of(), Admission.NONE);
 
         public Policies {
             limits = List.copyOf(limits);
@@ -278,17 +279,22 @@ public record ServerConfig(
      *     unlisted extensions are served if installed
      * @param changedFlags the non-default flags, with secrets redacted, for extensions to display
      * @param services the service plugins and their listeners
+     * @param productName the name of the product, for extensions to display
      */
     public record Extensions(
             Map<String, Boolean> enabled,
             Map<String, String> changedFlags,
-            ServicePluginConfig services) {
+            ServicePluginConfig services,
+            String productName) {
+        /** The name of the standard distribution. */
+        public static final String DEFAULT_PRODUCT_NAME = "Quorate";
+
         /** Serves all installed extensions. */
         public static final Extensions INSTALLED = new Extensions(Map.of(), Map.of());
 
-        /** Creates a configuration without service plugins. */
+        /** Creates a configuration of the standard distribution without service plugins. */
         public Extensions(Map<String, Boolean> enabled, Map<String, String> changedFlags) {
-            this(enabled, changedFlags, ServicePluginConfig.NONE);
+            this(enabled, changedFlags, ServicePluginConfig.NONE, DEFAULT_PRODUCT_NAME);
         }
 
         public Extensions {

@@ -8,6 +8,7 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.admission.AdmissionChain;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.membership.ExistingCluster;
@@ -20,6 +21,7 @@ import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.PeerNetwork;
 import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.offline.BackendChange;
+import io.quorate.engine.server.plugin.AdmissionChainFactory;
 import io.quorate.engine.server.plugin.AuthenticationPluginsFactory;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
@@ -155,6 +157,13 @@ final class NodeModule {
 
     @Provides
     @Singleton
+    static Optional<AdmissionChain> admission(
+            ServerConfig config, PluginRegistry plugins, MetricRegistry metrics) {
+        return AdmissionChainFactory.open(config, plugins, metrics);
+    }
+
+    @Provides
+    @Singleton
     static Node node(
             NodeConfig config,
             ClusterSettings cluster,
@@ -162,9 +171,11 @@ final class NodeModule {
             MetricRegistry metrics,
             PeerNetwork network,
             Optional<AuthenticationPlugins> authenticationPlugins,
+            Optional<AdmissionChain> admission,
             ServerLifecycle lifecycle) {
         Node node = Node.start(config, cluster, stores.log(), stores.state(), metrics, lifecycle);
         authenticationPlugins.ifPresent(node.authentication()::delegateTo);
+        admission.ifPresent(node.admission()::enable);
         network.nodeStarted(node);
         lifecycle.nodeStarted(node);
         return node;

@@ -6,6 +6,7 @@ import dagger.Component;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.admission.AdmissionChain;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.config.ServerConfig;
@@ -58,6 +59,8 @@ public interface ServerComponent {
     RequestPolicies policies();
 
     Optional<AuthenticationPlugins> authenticationPlugins();
+
+    Optional<AdmissionChain> admission();
 
     PeerNetwork peerNetwork();
 

@@ -106,7 +106,8 @@ public final class HttpExtensions {
                 config.maintenance().effectiveQuotaBytes(),
                 hostNames(),
                 plugins.list().stream().map(HttpExtensions::toPluginInfo).toList(),
-                config.http().extensions().changedFlags());
+                config.http().extensions().changedFlags(),
+                config.http().extensions().productName());
     }
 
     private static ServerInfo.Plugin toPluginInfo(PluginRegistry.PluginInfo plugin) {

@@ -143,7 +143,9 @@ final class KvTokenStore implements TokenStore {
     }
 
     private Result propose(Command command) {
-        return await(node.propose(command, serverCaller()));
+        // The clients of the registry are anonymous, so admission plugins must not take them for
+        // root.
+        return await(node.admission().propose(command, serverCaller(), ""));
     }
 
     /**

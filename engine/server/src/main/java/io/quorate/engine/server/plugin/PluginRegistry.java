@@ -4,6 +4,7 @@ import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.spi.admission.AdmissionProvider;
 import io.quorate.spi.audit.AuditProvider;
 import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
@@ -67,6 +68,12 @@ public final class PluginRegistry {
                     TransportProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(TransportProvider.SPI_MAJOR, TransportProvider.SPI_MINOR));
+    private final PluginCatalog<AdmissionProvider> admissionCatalog =
+            new PluginCatalog<>(
+                    "admission",
+                    AdmissionProvider.class,
+                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                    new SpiVersion(AdmissionProvider.SPI_MAJOR, AdmissionProvider.SPI_MINOR));
     private final PluginCatalog<DiscoveryProvider> discoveryCatalog =
             new PluginCatalog<>(
                     "discovery",
@@ -94,6 +101,7 @@ public final class PluginRegistry {
                     discoveryCatalog,
                     auditCatalog,
                     serviceCatalog,
+                    admissionCatalog,
                     authenticationCatalog);
 
     private PluginRegistry() {}
@@ -174,6 +182,7 @@ public final class PluginRegistry {
                                 discoveryCatalog,
                                 auditCatalog,
                                 serviceCatalog,
+                                admissionCatalog,
                                 authenticationCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
@@ -287,6 +296,15 @@ public final class PluginRegistry {
         return transportCatalog.all().stream()
                 .filter(plugin -> plugin.name().equals(name))
                 .findAny();
+    }
+
+    /**
+     * Returns an admission plugin by name.
+     *
+     * @throws ConfigException if it is not installed; the message lists the installed ones
+     */
+    public AdmissionProvider admission(String name) {
+        return admissionCatalog.find(name);
     }
 
     /**

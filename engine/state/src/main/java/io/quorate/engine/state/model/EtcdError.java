@@ -103,6 +103,10 @@ public enum EtcdError {
     PATH_TOO_LONG(3, "etcdserver: v2 path exceeds 8192 characters or 1000 segments; shorten it"),
     /** Not an etcd error: a string that UTF-8 cannot represent. */
     UNPAIRED_SURROGATE(3, "etcdserver: string contains an unpaired surrogate; send valid Unicode"),
+    /** Not an etcd error: an admission plugin has rejected a write. */
+    ADMISSION_DENIED(3, "etcdserver: admission denied"),
+    /** Not an etcd error: an admission plugin has not decided. Nothing was proposed. */
+    ADMISSION_FAILED(9, "etcdserver: admission failed"),
     /** Not an etcd error: an ID that Raft reserves for itself. */
     RESERVED_MEMBER_ID(3, "etcdserver: member ID is reserved; retry to get another ID"),
     /** Not an etcd error: a cluster version that is not of the form MAJOR.MINOR.PATCH. */
@@ -128,6 +132,11 @@ public enum EtcdError {
 
     /** Returns a new exception for this error. */
     public EtcdException exception() {
-        return new EtcdException(this);
+        return new EtcdException(this, message);
+    }
+
+    /** Returns a new exception with details. Use it only for errors that etcd does not have. */
+    public EtcdException exception(String details) {
+        return new EtcdException(this, message + ": " + details);
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.state.model;
 
+import java.util.Objects;
+
 /**
  * Signals that a request failed with an {@link EtcdError}. It has no stack trace, because it
  * represents a regular response and not a fault.
@@ -9,9 +11,14 @@ public final class EtcdException extends RuntimeException {
 
     private final EtcdError error;
 
-    EtcdException(EtcdError error) {
-        super(error.message(), null, false, false);
+    EtcdException(EtcdError error, String message) {
+        super(message, null, false, false);
         this.error = error;
+    }
+
+    @Override
+    public String getMessage() {
+        return Objects.requireNonNull(super.getMessage());
     }
 
     public EtcdError error() {

@@ -12,13 +12,15 @@ import java.util.Set;
  * @param hostNames the configured host names by which clients reach the member, without ports
  * @param plugins all installed plugins
  * @param changedFlags the non-default flag values, by flag name
+ * @param productName the name of the distribution; arbitrary text, which must be escaped
  */
 public record ServerInfo(
         Path dataDir,
         long quotaBytes,
         Set<String> hostNames,
         List<Plugin> plugins,
-        Map<String, String> changedFlags) {
+        Map<String, String> changedFlags,
+        String productName) {
     /** A plugin, as listed by {@code etcd plugins}. */
     public record Plugin(String name, String kind, String version, String description) {}
 }

@@ -50,7 +50,7 @@ final class ConsoleRouter {
 
     private static final HeaderFields NO_STORE = HeaderFields.of("Cache-Control", "no-store");
 
-    private final StaticAssets assets = new StaticAssets();
+    private final StaticAssets assets;
     private final SameOriginGuard originGuard;
     private final HttpHandler v3Gateway;
     private final Map<String, QueryHandler> handlers;
@@ -59,6 +59,7 @@ final class ConsoleRouter {
     ConsoleRouter(ExtensionHost host) {
         ServerInfo serverInfo = host.serverInfo().get();
         InstantSource clock = InstantSource.system();
+        this.assets = new StaticAssets(serverInfo.productName());
         this.originGuard = new SameOriginGuard(serverInfo.hostNames());
         this.v3Gateway = host.v3Gateway().get();
         this.handlers = createHandlers(host, serverInfo, clock);

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
@@ -40,8 +41,14 @@ final class StaticAssets {
             new ResponseHead(307, HeaderFields.of("Location", "console/"));
 
     private final Map<String, Asset> cache = new ConcurrentHashMap<>();
+    private final String productName;
 
     private record Asset(ResponseHead head, byte[] plain, byte[] compressed) {}
+
+    /** Creates the assets of a product, whose name the scripts take from the title of the page. */
+    StaticAssets(String productName) {
+        this.productName = productName;
+    }
 
     /**
      * Serves a file.
@@ -54,22 +61,29 @@ final class StaticAssets {
             return HttpRequestListener.discardingBody(
                     () -> responseWriter.send(TRAILING_SLASH_REDIRECT, new byte[0]));
         }
-        Asset asset =
-                cache.computeIfAbsent(path.equals("/") ? "/index.html" : path, StaticAssets::load);
+        Asset asset = cache.computeIfAbsent(path.equals("/") ? "/index.html" : path, this::load);
         boolean gzip = request.header("accept-encoding").contains("gzip");
         if (gzip) responseWriter.addHeaders(GZIP);
         return HttpRequestListener.discardingBody(
                 () -> responseWriter.send(asset.head, gzip ? asset.compressed : asset.plain));
     }
 
-    private static Asset load(String path) {
+    private byte[] withTitle(byte[] page) {
+        String title = productName.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+        return new String(page, StandardCharsets.UTF_8)
+                .replace("<title>Quorate</title>", "<title>" + title + "</title>")
+                .getBytes(StandardCharsets.UTF_8);
+    }
+
+    private Asset load(String path) {
         Matcher matcher = ASSET_PATH.matcher(path);
         if (!matcher.matches() || !CONTENT_TYPES.containsKey(matcher.group(1))) {
             throw ConsoleException.notFound();
         }
         try (InputStream in = StaticAssets.class.getResourceAsStream(RESOURCE_ROOT + path)) {
             if (in == null) throw ConsoleException.notFound();
-            byte[] plain = in.readAllBytes();
+            byte[] plain =
+                    path.equals("/index.html") ? withTitle(in.readAllBytes()) : in.readAllBytes();
             var compressed = new ByteArrayOutputStream();
             try (OutputStream out = new GZIPOutputStream(compressed)) {
                 out.write(plain);

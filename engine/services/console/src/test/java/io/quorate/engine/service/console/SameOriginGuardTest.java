@@ -53,7 +53,7 @@ class SameOriginGuardTest {
         for (String path : List.of("/../module-info.class", "/lib/../app.js", "/none.js")) {
             assertThrows(
                     ConsoleException.class,
-                    () -> new StaticAssets().open(path, post("host a"), null),
+                    () -> new StaticAssets("Quorate").open(path, post("host a"), null),
                     path);
         }
     }

@@ -155,7 +155,7 @@ class ServiceHostIT {
                         Set.of(),
                         Set.of(),
                         false,
-                        new ServerConfig.Extensions(Map.of(), Map.of(), services),
+                        new ServerConfig.Extensions(Map.of(), Map.of(), services, "Quorate"),
                         Optional.empty());
         return new ServerConfig(
                 base.name(),

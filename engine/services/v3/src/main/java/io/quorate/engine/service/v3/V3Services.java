@@ -14,11 +14,11 @@ import io.quorate.engine.service.v3.concurrency.LockService;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AdmissionInterceptor;
 import io.quorate.engine.service.v3.interceptor.AuditInterceptor;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.interceptor.LearnerInterceptor;
 import io.quorate.engine.service.v3.interceptor.MetricsInterceptor;
+import io.quorate.engine.service.v3.interceptor.PreconditionInterceptor;
 import io.quorate.engine.service.v3.interceptor.RateLimitInterceptor;
 import io.quorate.engine.service.v3.interceptor.RequireLeaderInterceptor;
 import io.quorate.engine.service.v3.interceptor.SlowRequestInterceptor;
@@ -53,7 +53,7 @@ public final class V3Services {
 
     /**
      * Creates the services, each behind the same interceptor chain. From the outside in:
-     * slow-request logging, metrics, admission checks, authentication, audit logging and rate
+     * slow-request logging, metrics, precondition checks, authentication, audit logging and rate
      * limits.
      *
      * @param node must outlive the services
@@ -86,7 +86,7 @@ public final class V3Services {
                         new RequireLeaderInterceptor(
                                 () -> node.leader() != 0, node.electionTimeout().toNanos(), timer),
                         new LearnerInterceptor(node::isLearner),
-                        new AdmissionInterceptor(
+                        new PreconditionInterceptor(
                                 () -> node.state().clusterVersion().isPresent(),
                                 () -> node.leader() != 0,
                                 metrics),

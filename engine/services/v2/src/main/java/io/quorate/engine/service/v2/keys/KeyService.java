@@ -110,16 +110,22 @@ public final class KeyService {
 
     KeyResponse write(V2RequestContext requestContext, KeyRequest request, V2Command command) {
         Caller caller = authorizer.authorizeKey(requestContext, request, true);
-        return limiter.runWithPermit(
-                requestContext,
-                request,
-                sent -> toResponse(request, propose(request, command, caller), sent));
+        String user = requestContext.user();
+        try {
+            return limiter.runWithPermit(
+                    requestContext,
+                    request,
+                    sent -> toResponse(request, propose(request, command, caller, user), sent));
+        } catch (KeyException e) {
+            if (e.isAdmissionError()) requestContext.recordError(e.reason);
+            throw e;
+        }
     }
 
-    private V2Result propose(KeyRequest request, V2Command command, Caller caller) {
+    private V2Result propose(KeyRequest request, V2Command command, Caller caller, String user) {
         boolean creates = command instanceof V2Command.Set || command instanceof V2Command.Create;
         int segments = creates ? (int) request.key().chars().filter(c -> c == '/').count() : 0;
-        if (segments <= SHALLOW_KEY_SEGMENTS) return member.propose(command, caller);
+        if (segments <= SHALLOW_KEY_SEGMENTS) return member.propose(command, caller, user);
         try {
             if (!pendingSegments.tryAcquire(segments, MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
                 throw KeyException.overloaded();
@@ -129,7 +135,7 @@ public final class KeyService {
             throw KeyException.overloaded();
         }
         try {
-            return member.propose(command, caller);
+            return member.propose(command, caller, user);
         } finally {
             pendingSegments.release(segments);
         }

@@ -74,6 +74,6 @@ public final class AuditFilter implements ContainerResponseFilter {
                         targets.omittedCount(),
                         index,
                         Integer.toString(status),
-                        ""));
+                        AuditTargets.truncate(requestContext.error())));
     }
 }

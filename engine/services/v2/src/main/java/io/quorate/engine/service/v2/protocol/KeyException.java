@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v2.protocol;
 
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreError;
@@ -52,6 +53,19 @@ public final class KeyException extends RuntimeException {
                 EtcdError.REQUEST_TOO_LARGE.message(),
                 0,
                 413);
+    }
+
+    /** Returns the error for a write that was not admitted. v2 clients would retry a 5xx status. */
+    static KeyException notAdmitted(EtcdException cause) {
+        boolean denied = cause.error() == EtcdError.ADMISSION_DENIED;
+        RequestError error = RequestError.INVALID_FIELD;
+        return new KeyException(
+                error.code, error.message, cause.getMessage(), 0, denied ? 422 : 424);
+    }
+
+    /** Returns whether an admission plugin has rejected the write or failed to review it. */
+    public boolean isAdmissionError() {
+        return status == 422 || status == 424;
     }
 
     public static KeyException of(Rejection rejection) {

@@ -81,7 +81,16 @@ public final class LocalMember {
      * @throws KeyException if the proposal fails
      */
     public V2Result propose(V2Command command, Caller caller) {
-        Result result = await(node.propose(new Command.V2Write(command), caller));
+        return propose(command, caller, caller.user());
+    }
+
+    /**
+     * Like {@link #propose(V2Command, Caller)}, for a user that the v2 API has authorized.
+     *
+     * @param user the user to report to admission plugins
+     */
+    public V2Result propose(V2Command command, Caller caller, String user) {
+        Result result = await(node.admission().propose(new Command.V2Write(command), caller, user));
         return ((Result.V2Write) result).result();
     }
 
@@ -106,6 +115,8 @@ public final class LocalMember {
                 EtcdError error = etcdException.error();
                 throw switch (error) {
                     case OVERLOADED -> KeyException.overloaded();
+                    case ADMISSION_DENIED, ADMISSION_FAILED ->
+                            KeyException.notAdmitted(etcdException);
                     case REQUEST_TOO_LARGE -> KeyException.tooLarge();
                     case PATH_TOO_LONG, UNPAIRED_SURROGATE ->
                             KeyException.ofRequestError(RequestError.INVALID_FORM, error.message());

@@ -21,6 +21,7 @@ public final class V2RequestContext {
     private final RawRequest request;
     private Optional<String> claimedUser = Optional.empty();
     private boolean authenticated;
+    private String error = "";
 
     public V2RequestContext(RawRequest request) {
         this.request = request;
@@ -70,5 +71,14 @@ public final class V2RequestContext {
      */
     public String user() {
         return authenticated ? claimedUser.orElseThrow() : "";
+    }
+
+    /** Records why the request failed, for the audit log. The message must not quote a value. */
+    public void recordError(String message) {
+        error = message;
+    }
+
+    String error() {
+        return error;
     }
 }

@@ -28,7 +28,7 @@ public final class GrpcStatuses {
      */
     public static Status status(Throwable failure) {
         return switch (failure) {
-            case EtcdException etcdException -> status(etcdException.error());
+            case EtcdException e -> status(e.error()).withDescription(e.getMessage());
             case StatusRuntimeException status -> status.getStatus();
             case StorageException.ClosedException closed -> status(EtcdError.STOPPED);
             case CompletionException wrapper when wrapper.getCause() != null ->

@@ -57,7 +57,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
     public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
             ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         boolean isStream = call.getMethodDescriptor().getType() != MethodType.UNARY;
-        if (!isStream || !AdmissionInterceptor.requiresLeader(headers)) {
+        if (!isStream || !PreconditionInterceptor.requiresLeader(headers)) {
             return next.startCall(call, headers);
         }
         CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call);

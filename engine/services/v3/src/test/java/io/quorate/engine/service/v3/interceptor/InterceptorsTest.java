@@ -74,7 +74,7 @@ class InterceptorsTest {
     @Tag("GS-14")
     @Tag("ER-47")
     void callsAreRejectedUntilClusterVersionIsKnown() {
-        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(preconditionInterceptor());
         clusterVersionKnown.set(false);
         assertRejected(
                 Status.Code.FAILED_PRECONDITION,
@@ -88,7 +88,7 @@ class InterceptorsTest {
     @Tag("GS-09")
     @Tag("ER-44")
     void requireLeaderHeaderFailsWithoutLeader() {
-        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(preconditionInterceptor());
         hasLeader.set(false);
         client.check(CHECK_REQUEST);
         withHeader(client, "hasleader", "false").check(CHECK_REQUEST);
@@ -108,7 +108,7 @@ class InterceptorsTest {
     @Tag("GS-11")
     @Tag("ME-11")
     void requestsAreCountedByClientApiVersion() throws IOException {
-        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(preconditionInterceptor());
         client.check(CHECK_REQUEST);
         withHeader(client, "client-api-version", "3.7.1").check(CHECK_REQUEST);
         withHeader(client, "client-api-version", "3.7.1").watch(CHECK_REQUEST).next();
@@ -120,7 +120,7 @@ class InterceptorsTest {
     @Test
     @Tag("GS-11")
     void clientVersionLabelsAreBounded() throws IOException {
-        HealthGrpc.HealthBlockingStub client = startServerAndConnect(admissionInterceptor());
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect(preconditionInterceptor());
         for (int i = 0; i < 150; i++) {
             withHeader(client, "client-api-version", "version-" + i).check(CHECK_REQUEST);
         }
@@ -139,23 +139,23 @@ class InterceptorsTest {
     @Tag("ER-07")
     void clientVersionMustBeValidUtf8() {
         byte[] invalidUtf8 = {(byte) 0xc3, '('};
-        assertEquals("etcdserver: invalid client api version", admissionResult(invalidUtf8));
-        assertEquals("served", admissionResult("é".getBytes(StandardCharsets.UTF_8)));
+        assertEquals("etcdserver: invalid client api version", preconditionResult(invalidUtf8));
+        assertEquals("served", preconditionResult("é".getBytes(StandardCharsets.UTF_8)));
         hasLeader.set(false);
-        assertEquals("etcdserver: invalid client api version", admissionResult(invalidUtf8));
-        assertEquals("etcdserver: no leader", admissionResult(new byte[] {'3'}));
+        assertEquals("etcdserver: invalid client api version", preconditionResult(invalidUtf8));
+        assertEquals("etcdserver: no leader", preconditionResult(new byte[] {'3'}));
         clusterVersionKnown.set(false);
-        assertEquals("etcdserver: not capable", admissionResult(invalidUtf8));
+        assertEquals("etcdserver: not capable", preconditionResult(invalidUtf8));
     }
 
-    private String admissionResult(byte[] version) {
+    private String preconditionResult(byte[] version) {
         Metadata metadata = new Metadata();
         metadata.put(InternalMetadata.keyOf("client-api-version", new RawMarshaller()), version);
         metadata.put(
                 InternalMetadata.keyOf("hasleader", new RawMarshaller()),
                 new byte[] {'t', 'r', 'u', 'e'});
         RecordingCall call = new RecordingCall();
-        admissionInterceptor()
+        preconditionInterceptor()
                 .interceptCall(
                         call,
                         metadata,
@@ -218,8 +218,8 @@ class InterceptorsTest {
         assertTrue(log.entries.isEmpty());
     }
 
-    private AdmissionInterceptor admissionInterceptor() {
-        return new AdmissionInterceptor(clusterVersionKnown::get, hasLeader::get, metrics);
+    private PreconditionInterceptor preconditionInterceptor() {
+        return new PreconditionInterceptor(clusterVersionKnown::get, hasLeader::get, metrics);
     }
 
     /**

@@ -24,7 +24,7 @@ import java.util.function.BooleanSupplier;
  * Checks the preconditions of every call, in etcd's order: the cluster version is known, the
  * client's API version is valid UTF-8, and there is a leader if the client requires one.
  */
-public final class AdmissionInterceptor implements ServerInterceptor {
+public final class PreconditionInterceptor implements ServerInterceptor {
     /** Read as bytes, because gRPC's string marshaller would replace non-ASCII characters. */
     private static final Metadata.Key<byte[]> CLIENT_VERSION_HEADER =
             InternalMetadata.keyOf("client-api-version", new RawMarshaller());
@@ -50,7 +50,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
      * @param clusterVersionKnown whether the cluster version is known
      * @param hasLeader whether this member knows a leader
      */
-    public AdmissionInterceptor(
+    public PreconditionInterceptor(
             BooleanSupplier clusterVersionKnown,
             BooleanSupplier hasLeader,
             MetricRegistry metrics) {

@@ -1,0 +1,2 @@
+/** The boundary between the application and the isolated class loader of the server. */
+package io.quorate.embedded.internal;

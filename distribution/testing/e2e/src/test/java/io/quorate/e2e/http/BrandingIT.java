@@ -1,0 +1,64 @@
+package io.quorate.e2e.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
+import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.Members;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** Runs an installation whose product name needs escaping in HTML and in JSON. */
+class BrandingIT {
+    private static final String PRODUCT = "Äcme \"K&amp;V\" </title><b>Store";
+
+    @RegisterExtension final Members members = Members.perTest();
+
+    @Test
+    void productNameAppearsInLogAndConsole() throws Exception {
+        Path home = members.newDirectory("home");
+        String copy =
+                "mkdir \"$2/lib\" && cp -r \"$1/bin\" \"$2\" && cp \"$1\"/lib/*.jar \"$2/lib\"";
+        Exec.Result copied =
+                Exec.run(
+                        List.of(
+                                "sh",
+                                "-c",
+                                copy,
+                                "sh",
+                                Binaries.home().toString(),
+                                home.toString()),
+                        Map.of(),
+                        "");
+        assertEquals(0, copied.exitCode(), copied::stderr);
+        Files.writeString(home.resolve("lib/distribution.conf"), "Product: " + PRODUCT + " 1.2\n");
+        Member member =
+                members.create("branded", home.resolve("bin/etcd")).withEnv("QUORATE_AOT", "off");
+        member.start();
+
+        String line =
+                member.log()
+                        .lines()
+                        .filter(text -> text.contains("starting custom distribution"))
+                        .findFirst()
+                        .orElseThrow();
+        Map<?, ?> fields = (Map<?, ?>) JsonReader.parse(line);
+        assertEquals(PRODUCT, fields.get("product"));
+        assertEquals("1.2", fields.get("product-version"));
+
+        Browser browser = new Browser(members.newDirectory("downloads"));
+        try {
+            browser.open("http://" + member.endpoint() + "/console/").awaitText(".brand", PRODUCT);
+        } finally {
+            browser.close();
+        }
+    }
+}

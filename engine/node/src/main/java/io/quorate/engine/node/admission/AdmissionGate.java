@@ -1,0 +1,124 @@
+package io.quorate.engine.node.admission;
+
+import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.auth.CommandAuthorizer;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.spi.admission.AdmissionRequest;
+import io.quorate.spi.admission.AdmissionRequest.Keyspace;
+import io.quorate.spi.admission.Write;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * The one path from the client APIs to the proposer. If admission plugins are enabled, a command
+ * that changes keys is validated, authorized, reviewed and only then proposed. Thread-safe.
+ *
+ * <p>The apply loop still makes the binding authorization decision. The earlier check keeps a
+ * caller without permission from reaching a plugin or learning its verdict. It uses the local
+ * state, which may be stale, so it is repeated after a read barrier before any request is refused.
+ */
+public final class AdmissionGate {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    private final StateMachine state;
+    private final Supplier<CompletableFuture<Void>> readBarrier;
+    private final BiFunction<Command, Caller, CompletableFuture<Result>> proposer;
+    private final AtomicBoolean warnedOfMixedCluster = new AtomicBoolean();
+    private volatile @Nullable AdmissionChain chain;
+
+    /** Creates a gate that passes on every command until it is {@linkplain #enable enabled}. */
+    public AdmissionGate(
+            StateMachine state,
+            Supplier<CompletableFuture<Void>> readBarrier,
+            BiFunction<Command, Caller, CompletableFuture<Result>> proposer) {
+        this.state = state;
+        this.readBarrier = readBarrier;
+        this.proposer = proposer;
+    }
+
+    /** Submits later writes to plugins. Call this before the member serves clients. */
+    public void enable(AdmissionChain plugins) {
+        chain = plugins;
+    }
+
+    /**
+     * Proposes a command if the plugins accept it. The future fails with ADMISSION_DENIED or
+     * ADMISSION_FAILED if they do not, and otherwise completes as for {@code Node.propose}.
+     *
+     * @param user the user to report to plugins. It differs from the caller's if an API has
+     *     authorized its own user and proposes as root
+     */
+    public CompletableFuture<Result> propose(Command command, Caller caller, String user) {
+        AdmissionChain plugins = chain;
+        if (plugins == null) return proposer.apply(command, caller);
+        try {
+            ProposalValidator.validate(command);
+        } catch (EtcdException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        List<Write> writes = Writes.of(command);
+        if (writes.isEmpty()) return proposer.apply(command, caller);
+        warnIfMixedCluster();
+        return authorize(command, caller)
+                .thenCompose(_ ->
+                        plugins.review(request(command, caller, user, writes))
+                                .exceptionallyCompose(refusal -> refuse(command, caller, refusal)))
+                .thenCompose(_ -> proposer.apply(command, caller));
+    }
+
+    private AdmissionRequest request(
+            Command command, Caller caller, String user, List<Write> writes) {
+        if (command instanceof Command.V2Write) {
+            return new AdmissionRequest(Keyspace.V2, user, List.of(), writes);
+        }
+        List<String> roles = user.equals(caller.user()) ? state.auth().rolesOf(caller) : List.of();
+        return new AdmissionRequest(Keyspace.V3, user, roles, writes);
+    }
+
+    private CompletableFuture<Void> authorize(Command command, Caller caller) {
+        try {
+            requirePermission(command, caller);
+            return CompletableFuture.allOf();
+        } catch (EtcdException possiblyStale) {
+            return authorizeLinearizably(command, caller);
+        }
+    }
+
+    /** Fails with the plugin's refusal, unless the caller has lost the permission to learn it. */
+    private CompletableFuture<Void> refuse(Command command, Caller caller, Throwable refusal) {
+        return authorizeLinearizably(command, caller)
+                .thenCompose(_ -> CompletableFuture.failedFuture(refusal));
+    }
+
+    /** Leaves the event loop that completes the barrier, because a transaction may be large. */
+    private CompletableFuture<Void> authorizeLinearizably(Command command, Caller caller) {
+        return readBarrier
+                .get()
+                .thenRunAsync(() -> requirePermission(command, caller), Thread::startVirtualThread);
+    }
+
+    private void requirePermission(Command command, Caller caller) {
+        AuthState auth = state.auth();
+        if (auth.enabled()) new CommandAuthorizer(auth, caller, state::leaseKeys).require(command);
+    }
+
+    private void warnIfMixedCluster() {
+        if (state.protocol().isEtcdCompatible() && !warnedOfMixedCluster.getAndSet(true)) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "the cluster is in etcd compatibility mode; writes that other members receive"
+                            + " may bypass the admission plugins");
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/** The contract tests that every admission plugin must pass. */
+package io.quorate.spi.admission.tck;

@@ -1,0 +1,41 @@
+package io.quorate.spi.admission;
+
+import io.quorate.spi.plugin.Plugin;
+import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.plugin.Stable;
+
+/**
+ * An admission plugin, which creates an {@link AdmissionController}. Loaded with {@link
+ * java.util.ServiceLoader} and selected with {@code --admission-plugin}.
+ */
+@Stable(since = "1.0")
+public interface AdmissionProvider extends Plugin {
+    /**
+     * The major version of this SPI. The server rejects a provider built for another major version.
+     */
+    int SPI_MAJOR = 1;
+
+    /**
+     * The minor version of this SPI. The server rejects a provider built for a later minor version.
+     */
+    int SPI_MINOR = 0;
+
+    /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
+    int spiMajor();
+
+    /**
+     * Returns the value of {@link #SPI_MINOR} that the provider was compiled against; 0 by default.
+     */
+    default int spiMinor() {
+        return 0;
+    }
+
+    /**
+     * Opens the controller. Called once, on the thread that starts the server, before anything is
+     * written to disk. An exception aborts startup.
+     *
+     * @param settings the settings of this plugin
+     * @throws IllegalArgumentException if a setting is unknown or invalid
+     */
+    AdmissionController open(Settings settings);
+}
