@@ -18,10 +18,15 @@
   </properties>
 
   <dependencies>
-    <!-- The server provides it; the plugin must not bundle it. -->
+    <!-- The server provides both; the plugin does not bundle them. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-authentication</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
