@@ -3,6 +3,7 @@ package io.quorate.etcd;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
 import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.tls.CipherWarmup;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.SystemdNotify;
@@ -31,6 +32,7 @@ import io.quorate.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -232,6 +234,7 @@ public final class Launcher {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stopOnSignal(server), "shutdown"));
         try {
             server.ready().thenRun(this::notifySystemd);
+            if (usesTls(config)) server.ready().thenRun(this::startCipherWarmup);
             server.terminated().join();
             return EXIT_OK;
         } catch (CancellationException | CompletionException e) {
@@ -244,6 +247,25 @@ public final class Launcher {
             }
             return EXIT_FAILURE;
         }
+    }
+
+    private static boolean usesTls(ServerConfig config) {
+        return config.addresses().listenPeer().stream().anyMatch(url -> url.isSecure())
+                || config.addresses().allClientListenUrls().stream()
+                        .anyMatch(url -> url.isSecure());
+    }
+
+    private void startCipherWarmup() {
+        Thread.ofPlatform()
+                .daemon()
+                .name("cipher-warmup")
+                .start(() -> {
+                    try {
+                        CipherWarmup.run();
+                    } catch (GeneralSecurityException | RuntimeException e) {
+                        log.info("skipped the cipher warm-up", "error", e);
+                    }
+                });
     }
 
     /**

@@ -42,8 +42,16 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
      */
     static SingleCertificateKeyManager read(Path certificate, Path key)
             throws IOException, GeneralSecurityException {
-        List<X509Certificate> chain = Pem.certificates(certificate);
-        PrivateKey privateKey = Pem.privateKey(key);
+        return of(Pem.certificates(certificate), Pem.privateKey(key));
+    }
+
+    /**
+     * Creates a key manager for a certificate chain and its key.
+     *
+     * @throws GeneralSecurityException if the key does not match the first certificate
+     */
+    static SingleCertificateKeyManager of(List<X509Certificate> chain, PrivateKey privateKey)
+            throws GeneralSecurityException {
         if (!isMatchingKeyPair(chain.getFirst().getPublicKey(), privateKey)) {
             throw new GeneralSecurityException("tls: private key does not match public key");
         }
@@ -55,20 +63,22 @@ final class SingleCertificateKeyManager extends X509ExtendedKeyManager {
         if (!keyType(publicKey.getAlgorithm()).equals(keyType(privateKey.getAlgorithm()))) {
             return false;
         }
-        String algorithm =
-                switch (keyType(privateKey.getAlgorithm())) {
-                    case "RSA" -> "SHA256withRSA";
-                    case "EC" -> "SHA256withECDSA";
-                    default -> "EdDSA";
-                };
         byte[] challenge = {1};
-        Signature signature = Signature.getInstance(algorithm);
+        Signature signature = Signature.getInstance(signatureAlgorithm(privateKey));
         signature.initSign(privateKey);
         signature.update(challenge);
         byte[] signatureBytes = signature.sign();
         signature.initVerify(publicKey);
         signature.update(challenge);
         return signature.verify(signatureBytes);
+    }
+
+    private static String signatureAlgorithm(PrivateKey key) {
+        return switch (keyType(key.getAlgorithm())) {
+            case "RSA" -> "SHA256withRSA";
+            case "EC" -> "SHA256withECDSA";
+            default -> "EdDSA";
+        };
     }
 
     private static String keyType(String algorithm) {

@@ -33,6 +33,8 @@ public final class TlsContexts {
 
     private final TlsConfig config;
     private final TlsPolicy policy;
+    private final ReloadingKeyPair serverKeyPair;
+    private final ReloadingKeyPair clientKeyPair;
     private final Optional<ReloadingCaFile> caFile;
     private final boolean listenerChecksAddress;
 
@@ -50,7 +52,7 @@ public final class TlsContexts {
         requireCertificateAndKey(config);
         this.config = config;
         this.policy = policy;
-        SingleCertificateKeyManager.read(config.certificate().get(), config.key().get());
+        this.serverKeyPair = new ReloadingKeyPair(config.certificate().get(), config.key().get());
         if (config.clientCertificate().isPresent() != config.clientKey().isPresent()) {
             throw new IllegalArgumentException(
                     "ClientKeyFile and ClientCertFile must both be present or both absent: key: %s, cert: %s]"
@@ -58,7 +60,10 @@ public final class TlsContexts {
                                     pathOrEmpty(config.clientKey()),
                                     pathOrEmpty(config.clientCertificate())));
         }
-        loadClientKeyManager();
+        this.clientKeyPair =
+                config.clientCertificate().isPresent()
+                        ? new ReloadingKeyPair(clientCertificate(), clientKey())
+                        : serverKeyPair;
         if (!config.allowedCommonNames().isEmpty() && !config.allowedHosts().isEmpty()) {
             throw new IllegalArgumentException(
                     "AllowedCNs and AllowedHostnames are mutually exclusive (cns=%s, hostnames=%s)"
@@ -77,6 +82,8 @@ public final class TlsContexts {
     private TlsContexts(TlsContexts original) {
         this.config = original.config;
         this.policy = original.policy;
+        this.serverKeyPair = original.serverKeyPair;
+        this.clientKeyPair = original.clientKeyPair;
         this.caFile = original.caFile;
         this.listenerChecksAddress = true;
     }
@@ -123,10 +130,7 @@ public final class TlsContexts {
      */
     public SSLContext newServerContext() throws IOException {
         try {
-            return createContext(
-                    SingleCertificateKeyManager.read(
-                            config.certificate().get(), config.key().get()),
-                    createTrustManager());
+            return createContext(serverKeyPair.currentKeyManager(), createTrustManager());
         } catch (IOException | GeneralSecurityException e) {
             throw logAndWrapLoadFailure("peer", config.certificate().get(), config.key().get(), e);
         }
@@ -142,7 +146,7 @@ public final class TlsContexts {
         try {
             TrustManager trustManager =
                     config.selfSigned() ? new InsecureTrustManager() : createTrustManager();
-            return createContext(loadClientKeyManager(), trustManager);
+            return createContext(clientKeyPair.currentKeyManager(), trustManager);
         } catch (IOException | GeneralSecurityException e) {
             throw logAndWrapLoadFailure("client", clientCertificate(), clientKey(), e);
         }
@@ -197,11 +201,6 @@ public final class TlsContexts {
         return config.clientCertificate().isPresent()
                 ? config.clientKey().get()
                 : config.key().get();
-    }
-
-    private SingleCertificateKeyManager loadClientKeyManager()
-            throws IOException, GeneralSecurityException {
-        return SingleCertificateKeyManager.read(clientCertificate(), clientKey());
     }
 
     private PeerCertificatePolicy createTrustManager()

@@ -1,8 +1,10 @@
 package io.quorate.api.tls;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -369,6 +371,27 @@ final class TlsContextsTest {
         assertEquals(
                 "open " + oldConfig.key().get() + ": no such file or directory",
                 error.getMessage());
+    }
+
+    @Test
+    void keyPairIsParsedAgainOnlyWhenEitherFileChanges() throws Exception {
+        TlsConfig config = authority.issue("cached", "cached", "127.0.0.1");
+        List<Path> files = List.of(config.certificate().get(), config.key().get());
+        List<Path> otherFiles = List.of(memberA.certificate().get(), memberA.key().get());
+        var keyPair = new ReloadingKeyPair(files.get(0), files.get(1));
+        var keyManager = keyPair.currentKeyManager();
+        for (int i = 0; i < files.size(); i++) {
+            byte[] content = Files.readAllBytes(files.get(i));
+            Files.write(files.get(i), Files.readAllBytes(otherFiles.get(i)));
+            assertThrows(GeneralSecurityException.class, keyPair::currentKeyManager);
+            Files.write(files.get(i), content);
+            assertSame(keyManager, keyPair.currentKeyManager());
+        }
+    }
+
+    @Test
+    void cipherWarmupNeverReusesNonce() {
+        assertDoesNotThrow(CipherWarmup::run);
     }
 
     /** Trusts both CAs while the certificates are being renewed, and then only the new one. */
