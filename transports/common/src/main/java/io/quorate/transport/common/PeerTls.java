@@ -7,8 +7,11 @@ import io.quorate.api.tls.ServerNames;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportTls;
 
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -24,6 +27,8 @@ import javax.net.ssl.SSLSocketFactory;
 /** TLS for peer connections. All methods block and are thread-safe. */
 public final class PeerTls {
     private static final System.Logger LOG = System.getLogger("io.quorate.transport.common");
+
+    private static final int READ_BUFFER_BYTES = 32 << 10;
 
     private PeerTls() {}
 
@@ -96,7 +101,7 @@ public final class PeerTls {
             SSLSocket tlsSocket =
                     (SSLSocket)
                             socketFactory.createSocket(
-                                    rawSocket, new ByteArrayInputStream(clientHello), true);
+                                    rawSocket, bufferedInput(clientHello, rawSocket), true);
             tlsSocket.setSSLParameters(parameters);
             tlsSocket.startHandshake();
             return tlsSocket;
@@ -109,6 +114,21 @@ public final class PeerTls {
             LOG.log(WARNING, "rejected connection on peer endpoint", fields);
             throw e;
         }
+    }
+
+    /**
+     * Returns all input of a socket, including what has been read. The JDK would otherwise make two
+     * system calls per TLS record: one for its header and one for its body.
+     */
+    private static InputStream bufferedInput(byte[] consumed, Socket rawSocket) throws IOException {
+        InputStream rest =
+                new BufferedInputStream(rawSocket.getInputStream(), READ_BUFFER_BYTES) {
+                    @Override
+                    public void close() {
+                        // Called at the end of the input. The output may still be in use.
+                    }
+                };
+        return new SequenceInputStream(new ByteArrayInputStream(consumed), rest);
     }
 
     /** Formats the remote address as Go does. */

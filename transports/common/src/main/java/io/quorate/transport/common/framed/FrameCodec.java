@@ -44,6 +44,9 @@ final class FrameCodec {
     /** The maximum payload of any frame. */
     static final int MAX_FRAME_BYTES = 512 << 20;
 
+    /** A larger payload is allocated as it arrives, which costs a second copy. */
+    private static final int MAX_PREALLOCATED_BYTES = 1 << 20;
+
     private static final int BUFFER_BYTES = 64 << 10;
     private static final int HEADER_BYTES = Integer.BYTES + Byte.BYTES + Integer.BYTES;
     private static final Kind[] KINDS = Kind.values();
@@ -146,8 +149,7 @@ final class FrameCodec {
         if (length < 0 || length > maxBytes || kind >= KINDS.length) {
             throw new IOException("invalid frame of kind " + kind + " with " + length + " bytes");
         }
-        byte[] payload = length == 0 ? EMPTY : in.readNBytes(length);
-        if (payload.length < length) throw new EOFException("the connection ended inside a frame");
+        byte[] payload = readPayload(length);
         readCrc.reset();
         readCrc.update(kind);
         readCrc.update(payload, 0, length);
@@ -155,6 +157,21 @@ final class FrameCodec {
             throw new IOException("corrupt frame: checksum mismatch");
         }
         return new Frame(KINDS[kind], payload);
+    }
+
+    private byte[] readPayload(int length) throws IOException {
+        if (length == 0) return EMPTY;
+        byte[] payload;
+        int count;
+        if (length <= MAX_PREALLOCATED_BYTES) {
+            payload = new byte[length];
+            count = in.readNBytes(payload, 0, length);
+        } else {
+            payload = in.readNBytes(length);
+            count = payload.length;
+        }
+        if (count < length) throw new EOFException("the connection ended inside a frame");
+        return payload;
     }
 
     /** Writes a frame to the buffer; {@link #flush} sends it. Not thread-safe. */

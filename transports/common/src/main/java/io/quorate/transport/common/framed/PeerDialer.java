@@ -12,6 +12,7 @@ import io.quorate.transport.common.SocketDeadlines;
 import io.quorate.transport.common.TransportSettings;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
@@ -124,13 +125,13 @@ final class PeerDialer {
             Handshake.ConnectionType connectionType)
             throws IOException {
         try {
+            OutputStream out = appSocket.getOutputStream();
+            if (url.isSecure() && rawSocket instanceof SpillingSocket socket) {
+                out = socket.gatherRecords(out);
+            }
             FramedConnection connection =
                     new FramedConnection(
-                            pipeFactory.connect(
-                                    rawSocket,
-                                    appSocket.getInputStream(),
-                                    appSocket.getOutputStream(),
-                                    url));
+                            pipeFactory.connect(rawSocket, appSocket.getInputStream(), out, url));
             performHandshake(connection.codec(), peer, connectionType);
             if (rawSocket instanceof SpillingSocket socket) connection.enableSpilling(socket);
             return connection;

@@ -2,7 +2,9 @@ package io.quorate.transport.common.framed;
 
 import io.quorate.api.tls.ChannelSocket;
 
+import java.io.FilterOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -28,11 +30,18 @@ final class SpillingSocket extends ChannelSocket {
      */
     private static final int MAX_WRITE_BYTES = 128 << 10;
 
+    /** The maximum plaintext of a record (RFC 8446, section 5.1). */
+    private static final int TLS_RECORD_BYTES = 16 << 10;
+
     private final Selector readSelector;
     private final Selector writeSelector;
 
     // Guarded by itself.
     private final Deque<ByteBuffer> spill = new ArrayDeque<>();
+
+    // Guarded by spill. The gathered bytes follow the spilled ones, and exist only while gathering.
+    private ByteBuffer gathered = ByteBuffer.allocate(0);
+    private boolean gathering;
 
     private volatile boolean blockingWrites = true;
 
@@ -81,10 +90,58 @@ final class SpillingSocket extends ChannelSocket {
     @Override
     protected void write(ByteBuffer bytes) throws IOException {
         synchronized (spill) {
-            if (spill.isEmpty() && tryWrite(bytes)) return;
-            spill.add(ByteBuffer.allocate(bytes.remaining()).put(bytes).flip());
+            if (bytes.remaining() > gathered.remaining()) writeGathered();
+            if (gathering && bytes.remaining() <= gathered.remaining()) gathered.put(bytes);
+            else writeOrSpill(bytes);
         }
         if (blockingWrites) drain();
+    }
+
+    private void writeOrSpill(ByteBuffer bytes) throws IOException {
+        if (spill.isEmpty() && tryWrite(bytes)) return;
+        spill.add(ByteBuffer.allocate(bytes.remaining()).put(bytes).flip());
+    }
+
+    private void writeGathered() throws IOException {
+        if (gathered.position() == 0) return;
+        writeOrSpill(gathered.flip());
+        gathered.clear();
+    }
+
+    /**
+     * Returns a stream that sends the TLS records of a large write with few system calls. The JDK
+     * writes each record separately, and each write wakes the receiver.
+     *
+     * @param tlsOut the output of the TLS socket that is layered over this one
+     */
+    OutputStream gatherRecords(OutputStream tlsOut) {
+        return new FilterOutputStream(tlsOut) {
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                if (length <= TLS_RECORD_BYTES || blockingWrites) {
+                    out.write(bytes, offset, length);
+                    return;
+                }
+                startGathering();
+                // After a failure the connection is closed, so nothing needs to be sent.
+                out.write(bytes, offset, length);
+                finishGathering();
+            }
+        };
+    }
+
+    private void startGathering() {
+        synchronized (spill) {
+            if (gathered.capacity() == 0) gathered = ByteBuffer.allocate(MAX_WRITE_BYTES);
+            gathering = true;
+        }
+    }
+
+    private void finishGathering() throws IOException {
+        synchronized (spill) {
+            gathering = false;
+            writeGathered();
+        }
     }
 
     private boolean tryWriteSpill() throws IOException {

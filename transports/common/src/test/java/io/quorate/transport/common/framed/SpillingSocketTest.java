@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.io.ByteArrayOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -76,6 +78,35 @@ class SpillingSocketTest {
         assertFalse(socket.hasSpill());
         socket.close();
         assertArrayEquals(written, readFuture.get());
+    }
+
+    @Test
+    void gatheredRecordsArriveInOrderWithOtherWrites() throws Exception {
+        // Splits writes into records, as TLS does.
+        var records =
+                new FilterOutputStream(socket.getOutputStream()) {
+                    @Override
+                    public void write(byte[] bytes, int offset, int length) throws IOException {
+                        for (int done = 0; done < length; done += 16_400) {
+                            out.write(bytes, offset + done, Math.min(16_400, length - done));
+                        }
+                    }
+                };
+        OutputStream gathering = socket.gatherRecords(records);
+        var written = new ByteArrayOutputStream();
+        Random random = new Random(1);
+        for (int spills = 0; spills < 40; spills += socket.hasSpill() ? 1 : 0) {
+            byte[] chunk = new byte[random.nextInt(random.nextBoolean() ? 20_000 : 400_000)];
+            random.nextBytes(chunk);
+            (random.nextInt(4) == 0 ? socket.getOutputStream() : gathering).write(chunk);
+            written.write(chunk);
+        }
+        gathering.write(new byte[40_000]);
+        written.write(new byte[40_000]);
+        Future<byte[]> readFuture = runAsync(peer.getInputStream()::readAllBytes);
+        socket.drain();
+        socket.close();
+        assertArrayEquals(written.toByteArray(), readFuture.get());
     }
 
     @Test
