@@ -370,7 +370,9 @@ public final class CommandCodec {
 
     private static InternalRaftRequest parse(Parser<InternalRaftRequest> parser, byte[] data)
             throws InvalidProtocolBufferException {
-        CodedInputStream in = CodedInputStream.newInstance(data);
+        // Keys and values are copied when the request is converted, so the parser need not copy.
+        CodedInputStream in = wrap(data).newCodedInput();
+        in.enableAliasing(true);
         in.setRecursionLimit(MAX_MESSAGE_DEPTH);
         InternalRaftRequest request = parser.parseFrom(in);
         in.checkLastTagWas(0);

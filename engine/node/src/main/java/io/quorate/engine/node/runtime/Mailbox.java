@@ -2,7 +2,6 @@ package io.quorate.engine.node.runtime;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -42,11 +41,15 @@ public final class Mailbox<T> {
         if (link == null) {
             return false;
         }
-        Deque<T> oldestFirst = new ArrayDeque<>();
-        for (; link != null; link = link.next) {
-            oldestFirst.push(link.message);
+        // Reverses the list in place. No producer accesses a link after it has been posted.
+        Link<T> oldest = null;
+        while (link != null) {
+            Link<T> older = link.next;
+            link.next = oldest;
+            oldest = link;
+            link = older;
         }
-        target.addAll(oldestFirst);
+        for (; oldest != null; oldest = oldest.next) target.add(oldest.message);
         return true;
     }
 

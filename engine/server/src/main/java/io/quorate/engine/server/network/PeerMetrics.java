@@ -151,6 +151,7 @@ final class PeerMetrics implements TransportMetrics {
 
     /** Returns the ID under which a peer is reported. The peers beyond the limit share the ID 0. */
     private long labelId(long id) {
+        if (labeledPeers.contains(id)) return id;
         if (labeledPeers.size() < MAX_PEERS) labeledPeers.add(id);
         return labeledPeers.contains(id) ? id : 0;
     }

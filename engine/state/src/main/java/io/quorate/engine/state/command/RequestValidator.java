@@ -118,7 +118,10 @@ public final class RequestValidator {
     }
 
     private static boolean containsOnlyRangeOps(List<Command.Op> ops) {
-        return ops.stream().allMatch(Command.RangeOp.class::isInstance);
+        for (Command.Op op : ops) {
+            if (!(op instanceof Command.RangeOp)) return false;
+        }
+        return true;
     }
 
     private static void requireKey(byte[] key) {

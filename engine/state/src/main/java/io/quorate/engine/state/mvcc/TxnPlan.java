@@ -27,7 +27,10 @@ public record TxnPlan(Command.Txn txn, List<Boolean> outcomes) {
     }
 
     private static void choose(ReadTxn readTxn, Command.Txn txn, List<Boolean> outcomes) {
-        boolean succeeded = txn.compares().stream().allMatch(readTxn::evaluate);
+        boolean succeeded = true;
+        for (Command.Compare compare : txn.compares()) {
+            succeeded = succeeded && readTxn.evaluate(compare);
+        }
         outcomes.add(succeeded);
         for (Command.Op op : txn.branch(succeeded)) {
             if (op instanceof Command.TxnOp(var nested)) choose(readTxn, nested, outcomes);

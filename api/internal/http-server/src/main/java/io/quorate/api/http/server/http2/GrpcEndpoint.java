@@ -31,7 +31,7 @@ public final class GrpcEndpoint implements AutoCloseable {
             List<ServerServiceDefinition> services,
             GrpcServerSettings settings,
             TrafficListener trafficListener) {
-        ThreadFactory threadFactory = Thread.ofVirtual().name("grpc-", 0).factory();
+        ThreadFactory threadFactory = Thread.ofVirtual().name("grpc").factory();
         // Not an ExecutorService, because the final callbacks of a stopped server must never be
         // rejected.
         Executor executor = task -> threadFactory.newThread(task).start();

@@ -90,6 +90,9 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     }
 
     private static @Nullable String decodeUtf8(byte[] versionBytes) {
+        // Lenient decoding is much cheaper, and marks malformed input with U+FFFD.
+        String version = new String(versionBytes, StandardCharsets.UTF_8);
+        if (version.indexOf('\uFFFD') < 0) return version;
         try {
             return StandardCharsets.UTF_8
                     .newDecoder()
