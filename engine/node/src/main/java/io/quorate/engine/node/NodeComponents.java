@@ -44,8 +44,10 @@ import io.quorate.engine.node.raft.ForwardedProposalBuffer;
 import io.quorate.engine.node.raft.HeartbeatDelayDetector;
 import io.quorate.engine.node.raft.InboundThrottle;
 import io.quorate.engine.node.raft.LeadershipTransfer;
+import io.quorate.engine.node.raft.LogCompactor;
 import io.quorate.engine.node.raft.PeerSender;
 import io.quorate.engine.node.raft.PendingProposals;
+import io.quorate.engine.node.raft.ProposalPacer;
 import io.quorate.engine.node.raft.ProposalRetries;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.raft.RaftInbox;
@@ -601,11 +603,16 @@ final class NodeComponents {
                 storage,
                 memory,
                 diskMonitor,
-                new RaftLoop.LogCompactor(config.catchUpEntries(), config.maxLogBytes()),
+                new LogCompactor(config.catchUpEntries(), config.maxLogBytes()),
                 new ReadIndexQueue(metrics, initialReadId),
                 pendingProposals,
                 new ForwardedProposalBuffer(
                         config.electionTicks(), memory.logBuffer().capacityBytes()),
+                new ProposalPacer(
+                        memory.logBuffer(),
+                        nanoTime,
+                        runtime.workers(),
+                        () -> raftMailbox.post(RaftEvent.Signal.PROPOSALS_DUE)),
                 new ProposalRetries(config.electionTicks()),
                 metrics,
                 snapshots,

@@ -39,6 +39,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -71,6 +72,9 @@ public final class TestCluster implements AutoCloseable {
 
     /** Supplies the budget of each member that starts. */
     Supplier<MemoryBudget> memory = MemoryBudget::ofMaxHeap;
+
+    /** The monotonic clock of each member that starts. */
+    LongSupplier nanoTime = System::nanoTime;
 
     private final long snapshotCount;
     private final long catchUpEntries;
@@ -416,7 +420,7 @@ public final class TestCluster implements AutoCloseable {
                                 }
                             },
                             new NodeRuntime(
-                                    System::nanoTime,
+                                    nanoTime,
                                     InstantSource.system(),
                                     this::startTicks,
                                     RandomGenerator.getDefault(),

@@ -440,6 +440,16 @@ public final class RawNode {
         return raft.roleHandler instanceof Leader && raft.hardState().term() == term;
     }
 
+    /** Returns the commit index, including changes that no {@link Ready} has reported yet. */
+    public long commitIndex() {
+        return raft.log.committed();
+    }
+
+    /** Returns the index of the last log entry, whether or not it is durable. */
+    public long lastIndex() {
+        return raft.log.lastIndex();
+    }
+
     /** Returns the current status. */
     public RaftStatus status() {
         boolean isLeader = raft.roleHandler instanceof Leader;

@@ -101,6 +101,8 @@ public sealed interface RaftEvent {
         WRITE_COMPLETED,
         /** It is this member's turn to campaign after its leader was found to be down. */
         CAMPAIGN_EARLY,
+        /** A deadline of the {@link ProposalPacer} has passed. */
+        PROPOSALS_DUE,
         STOP
     }
 }

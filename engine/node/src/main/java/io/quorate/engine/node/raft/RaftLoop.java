@@ -46,14 +46,14 @@ import java.util.function.LongSupplier;
  *
  * <pre>
  * drain the mailbox -> step the events into Raft
- *                   -> propose the waiting proposals, unless entries are being written
+ *                   -> propose the waiting proposals, unless a round is in progress
  *                   -> handle Ready: entries and hard state to the log as one batch,
  *                                    committed entries to the apply loop,
  *                                    messages to the peers
  * </pre>
  *
- * Proposals that arrive while entries are being written accumulate into the next batch (group
- * commit). All other work continues during the write.
+ * Proposals that arrive while entries are being written or replicated accumulate into the next
+ * batch; see {@link ProposalPacer}. All other work continues in the meantime.
  */
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -84,6 +84,7 @@ public final class RaftLoop implements EventLoop {
     private final Deque<PendingProposal> waitingProposals = new ArrayDeque<>();
     private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
     private final ForwardedProposalBuffer forwardedProposals;
+    private final ProposalPacer pacer;
     private final ProposalRetries retries;
     private final LogWriteQueue writes;
     private final RaftMemory memory;
@@ -128,6 +129,7 @@ public final class RaftLoop implements EventLoop {
             ReadIndexQueue reads,
             PendingProposals proposals,
             ForwardedProposalBuffer forwardedProposals,
+            ProposalPacer pacer,
             ProposalRetries retries,
             NodeMetrics metrics,
             OutgoingSnapshots snapshots,
@@ -153,6 +155,7 @@ public final class RaftLoop implements EventLoop {
         this.reads = reads;
         this.proposals = proposals;
         this.forwardedProposals = forwardedProposals;
+        this.pacer = pacer;
         this.retries = retries;
         this.metrics = metrics;
         this.snapshots = snapshots;
@@ -303,7 +306,10 @@ public final class RaftLoop implements EventLoop {
 
     private void handle(RaftEvent event) throws ProposalDroppedException {
         switch (event) {
-            case RaftEvent.Propose(PendingProposal proposal) -> waitingProposals.add(proposal);
+            case RaftEvent.Propose(PendingProposal proposal) -> {
+                waitingProposals.add(proposal);
+                pacer.addLocal(proposal.data().length);
+            }
             case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
             case RaftEvent.Step step -> {
                 steppedBytes += step.heapBytes();
@@ -335,17 +341,20 @@ public final class RaftLoop implements EventLoop {
                 }
             }
             case RaftEvent.Signal.TICK -> handleTick();
-            // Only wakes the loop; completed writes are polled in every iteration.
-            case RaftEvent.Signal.WRITE_COMPLETED -> {}
+            // These only wake the loop; every iteration checks the writes and the proposals.
+            case RaftEvent.Signal.WRITE_COMPLETED, RaftEvent.Signal.PROPOSALS_DUE -> {}
             case RaftEvent.Signal.STOP -> stopping = true;
         }
     }
 
     private void stepPeerMessage(Message message) {
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
-        if (!step(message)) {
-            forwardedProposals.add(message);
-        }
+        if (message.type() == MessageType.PROP && view.isLeader) pacer.addForwarded(message);
+        else stepOrBuffer(message);
+    }
+
+    private void stepOrBuffer(Message message) {
+        if (!step(message)) forwardedProposals.add(message);
     }
 
     /** Returns whether a message may cause a log write, or a response that must follow one. */
@@ -389,6 +398,7 @@ public final class RaftLoop implements EventLoop {
         reads.tick(raft, now);
         transfers.removeIf(transfer -> transfer.failIfExpired(now));
         proposalsPaused = false;
+        pacer.stopWaiting();
         writes.tick();
         if (writes.isDiskFull() && view.isLeader) {
             transferLeadershipOnFullDisk();
@@ -493,12 +503,14 @@ public final class RaftLoop implements EventLoop {
     private void advanceRaft() throws ProposalDroppedException {
         boolean writesCompleted;
         do {
-            propose();
+            startRound();
             startRead();
             while (raft.hasReady()) {
                 handleReady(raft.ready());
             }
             writesCompleted = finishWrites();
+            // A follower's proposals share the socket write of its acknowledgment.
+            if (writesCompleted && !view.isLeader) pacer.stopWaiting();
             // A confirmed ReadIndex round lets the reads that arrived meanwhile start the next one.
         } while (writesCompleted || reads.canStart() || mayResendRead());
     }
@@ -526,13 +538,24 @@ public final class RaftLoop implements EventLoop {
         return view.isLeader || view.leader != 0 && peers.isConnected(view.leader);
     }
 
-    private void propose() {
-        // Forwarding to a remote leader needs no local disk space.
-        boolean writeInProgress =
-                writes.hasPendingEntries() && (view.isLeader || !writes.isDiskFull());
-        if (waitingProposals.isEmpty() || writeInProgress || proposalsPaused || !canReachLeader()) {
-            return;
-        }
+    /** Passes the waiting proposals, local and forwarded, to Raft if they are due. */
+    private void startRound() {
+        // Forwarding to a remote leader needs no local disk space. Local proposals do not wait for
+        // the log if forwarded ones cause a write anyway, because those could keep it busy forever.
+        boolean waitsForLog =
+                writes.hasPendingEntries()
+                        && (writes.isDiskFull() ? view.isLeader : !pacer.hasForwarded());
+        boolean hasLocal =
+                !waitingProposals.isEmpty() && !waitsForLog && !proposalsPaused && canReachLeader();
+        if (!hasLocal && !pacer.hasForwarded()) return;
+        long lastIndex = raft.lastIndex();
+        if (!pacer.isDue(raft.commitIndex(), lastIndex)) return;
+        for (Message proposal : pacer.startRound(lastIndex)) stepOrBuffer(proposal);
+        if (hasLocal) proposeLocal();
+        if (view.isLeader && raft.lastIndex() == lastIndex) pacer.stopWaiting();
+    }
+
+    private void proposeLocal() {
         List<Entry> entries = new ArrayList<>(waitingProposals.size());
         List<PendingProposal> batch = new ArrayList<>(waitingProposals.size());
         long bytes = 0;
@@ -586,7 +609,7 @@ public final class RaftLoop implements EventLoop {
             reads.confirm(read, callbacks.appliedIndex(), nanoTime.getAsLong());
         }
         List<Message> requests = voteRequests(ready);
-        for (Message message : ready.messages()) {
+        for (Message message : AppendCoalescer.coalesce(ready.messages())) {
             if (message.to() == RawNode.APPEND_THREAD) {
                 write(requests.isEmpty() ? message : withVoteRequests(message, requests));
             } else if (message.type() == MessageType.VOTE) {
@@ -711,23 +734,5 @@ public final class RaftLoop implements EventLoop {
     public void stop() {
         LOG.log(INFO, "stopping raft", LogFields.of("local-member-id", Long.toHexString(memberId)));
         mailbox.post(RaftEvent.Signal.STOP);
-    }
-
-    /** Compacts the log after a checkpoint. */
-    public record LogCompactor(long catchUpEntries, long maxLogBytes) {
-        /**
-         * Discards the entries up to the last checkpoint, except for the catch-up entries for slow
-         * followers. None are retained if the log exceeds its size limit or the disk is full.
-         */
-        private void compact(
-                RaftLogStorage storage, LogPosition durablePosition, boolean diskFull) {
-            boolean tooLarge = diskFull || storage.sizeOnDisk() > maxLogBytes;
-            long retainedEntries = tooLarge ? 0 : catchUpEntries;
-            long index = durablePosition.index() - retainedEntries;
-            if (storage.canCompact(index)) {
-                storage.saveCommit();
-                storage.compact(index);
-            }
-        }
     }
 }

@@ -61,7 +61,11 @@ enum InjectedBug {
             new Mutant.Edit(
                     "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
                     "MAX_MESSAGE_BYTES = 1 << 20;",
-                    "MAX_MESSAGE_BYTES = 0;")),
+                    "MAX_MESSAGE_BYTES = 0;"),
+            new Mutant.Edit(
+                    "node/src/main/java/io/quorate/engine/node/raft/AppendCoalescer.java",
+                    "MAX_MERGED_BYTES = 512 << 10;",
+                    "MAX_MERGED_BYTES = 0;")),
     VOTE_FOR_AN_OLDER_LOG(
             "raft/src/main/java/io/quorate/engine/raft/Raft.java",
             "if (canVote && log.isUpToDate(new EntryId(m.logTerm(), m.index()))) {",

@@ -53,6 +53,7 @@ class FailoverTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 5})
     void requestsInFlightSucceedOnceAndSoonAfterTheLeaderExits(int members) {
+        int splitVotes = 0;
         for (seed = 1; seed <= SEEDS; seed++) {
             start(members);
             long term = node(leader).term();
@@ -69,17 +70,30 @@ class FailoverTest {
             leader.crash();
             cluster.network().reportDown(leader.id());
             followers.forEach(follower -> requests.add(put(follower)));
-            await(250, () -> requests.stream().allMatch(CompletableFuture::isDone));
+            run(250);
+            // With five voters the vote can split (ADR 36); the term then ends without a leader.
+            boolean split =
+                    members > 3
+                            && followers.stream()
+                                    .allMatch(follower ->
+                                            node(follower).term() == term + 1
+                                                    && node(follower).leader() == 0);
+            if (split) splitVotes++;
+            await(split ? 6_000 : 0, () -> requests.stream().allMatch(CompletableFuture::isDone));
             requests.forEach(CompletableFuture::join);
             run(3_000);
             for (Machine follower : followers) {
-                assertEquals(term + 1, node(follower).term(), "seed " + seed);
+                if (!split) assertEquals(term + 1, node(follower).term(), "seed " + seed);
                 assertEquals(
                         revision + 11L * followers.size(),
                         node(follower).state().revision(),
                         "seed " + seed);
             }
         }
+        String result =
+                "%d members, seeds 1..%d: %d split votes".formatted(members, SEEDS, splitVotes);
+        System.out.println(result);
+        assertTrue(splitVotes <= SEEDS / 5, result);
     }
 
     @ParameterizedTest

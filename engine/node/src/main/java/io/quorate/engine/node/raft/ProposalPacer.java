@@ -1,0 +1,127 @@
+package io.quorate.engine.node.raft;
+
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.raft.protocol.Message;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides when the waiting proposals start a replication round, in the manner of Nagle's algorithm
+ * (RFC 896). A round costs every member an fsync, several messages and thread wakeups, however few
+ * entries it has (ADR 38).
+ *
+ * <p>Proposals wait only while the previous round is in progress, so those of a single client never
+ * wait. They stop waiting when they fill a batch, or {@link #MAX_INTERVAL_NANOS} after that round
+ * began. Rounds therefore still overlap on a slow network, and a lost message blocks nothing.
+ *
+ * <p>On the leader, the pacer also holds the proposals that followers have forwarded. To the other
+ * members, a held proposal looks like a delayed message.
+ *
+ * <p>Confined to the Raft thread.
+ */
+public final class ProposalPacer {
+    /** The time after the start of a round from which proposals no longer wait for it. */
+    static final long MAX_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** The size at which a batch outweighs the fixed cost of a round. */
+    static final long FULL_BATCH_BYTES = 256 << 10;
+
+    private final MemoryPool logBuffer;
+    private final long fullBatchBytes;
+    private final LongSupplier nanoTime;
+    private final Workers workers;
+    private final Runnable wakeup;
+    private List<Message> forwarded = new ArrayList<>();
+    private long forwardedBytes;
+    private long localBytes;
+    private long deadline;
+    // The index that the first entry of the last round has at least, or 0 if it is not awaited.
+    private long roundIndex;
+    private volatile boolean timerPending;
+
+    /**
+     * Creates a pacer.
+     *
+     * @param logBuffer charged for the forwarded proposals that are held
+     * @param wakeup makes the Raft loop run an iteration; called on any thread
+     */
+    public ProposalPacer(
+            MemoryPool logBuffer, LongSupplier nanoTime, Workers workers, Runnable wakeup) {
+        this.logBuffer = logBuffer;
+        // A full buffer would block the connections that carry the awaited acknowledgments.
+        this.fullBatchBytes = Math.min(FULL_BATCH_BYTES, logBuffer.capacityBytes() / 8);
+        this.nanoTime = nanoTime;
+        this.workers = workers;
+        this.wakeup = wakeup;
+    }
+
+    /** Counts a local proposal of the given size towards the next batch. */
+    void addLocal(long bytes) {
+        localBytes += bytes;
+    }
+
+    /** Holds a PROP message until the next round. */
+    void addForwarded(Message proposal) {
+        long bytes = new RaftEvent.Step(List.of(proposal)).heapBytes();
+        logBuffer.forceAcquire(bytes);
+        forwardedBytes += bytes;
+        forwarded.add(proposal);
+    }
+
+    boolean hasForwarded() {
+        return !forwarded.isEmpty();
+    }
+
+    /**
+     * Returns whether the next round may start. If not, ensures a wakeup at the deadline.
+     *
+     * @param commitIndex this member's commit index
+     * @param lastIndex the last index of this member's log
+     */
+    boolean isDue(long commitIndex, long lastIndex) {
+        if (roundIndex == 0
+                || commitIndex >= Math.max(roundIndex, lastIndex)
+                || localBytes + forwardedBytes >= fullBatchBytes) {
+            return true;
+        }
+        long remainingNanos = deadline - nanoTime.getAsLong();
+        if (remainingNanos <= 0) return true;
+        // A pending timer is for this deadline or an earlier one, and this check follows it.
+        if (!timerPending) {
+            timerPending = true;
+            workers.executeAfter(remainingNanos, "proposal-pacer", this::onTimer);
+        }
+        return false;
+    }
+
+    private void onTimer() {
+        timerPending = false;
+        wakeup.run();
+    }
+
+    /** Lets the next round start without waiting for the one in progress. */
+    void stopWaiting() {
+        roundIndex = 0;
+    }
+
+    /**
+     * Starts a round, and returns the forwarded proposals that belong to it, oldest first.
+     *
+     * @param lastIndex the last index of this member's log before the round
+     */
+    List<Message> startRound(long lastIndex) {
+        roundIndex = lastIndex + 1;
+        deadline = nanoTime.getAsLong() + MAX_INTERVAL_NANOS;
+        localBytes = 0;
+        if (forwarded.isEmpty()) return List.of();
+        List<Message> proposals = forwarded;
+        forwarded = new ArrayList<>();
+        logBuffer.release(forwardedBytes);
+        forwardedBytes = 0;
+        return proposals;
+    }
+}

@@ -1,0 +1,94 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.TestCluster.until;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.node.TestCluster.Replica;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.state.command.Result;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Tests the batching of proposals while a replication round cannot commit. */
+class ReplicationRoundTest {
+    private final TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+    private final Map<Replica, SimulatedLog> logs = new HashMap<>();
+    private final List<CompletableFuture<Result>> writes = new ArrayList<>();
+    private volatile long frozenNanos;
+    private volatile boolean frozen;
+    private Replica leader;
+    private Replica follower;
+
+    /** Leaves one entry that only {@link #follower} has made durable, and stops the clock. */
+    @BeforeEach
+    void startRoundThatCannotCommit() {
+        cluster.nanoTime = () -> frozen ? frozenNanos : System.nanoTime();
+        for (String name : List.of("a", "b", "c")) {
+            SimulatedLog log = new SimulatedLog();
+            var state = TestCluster.openState(TestCluster.memoryProvider(), null);
+            logs.put(cluster.start(name, log, state), log);
+        }
+        cluster.awaitReady();
+        leader = cluster.leader();
+        follower = cluster.followers().getFirst();
+        until(() -> leader.node.state().clusterVersion().isPresent());
+        cluster.awaitTicks(5);
+        cluster.stopTicks();
+        TestMember.await(leader.put("key", "value"));
+        assertTrue(cluster.hashesMatch());
+
+        frozenNanos = System.nanoTime();
+        frozen = true;
+        logs.forEach((replica, log) -> {
+            if (replica != follower) log.stall();
+        });
+        long index = logs.get(leader).lastIndex() + 1;
+        writes.add(leader.put("first", "value"));
+        until(() -> logs.get(follower).durableIndex() == index);
+    }
+
+    @AfterEach
+    void close() {
+        logs.values().forEach(SimulatedLog::release);
+        cluster.close();
+    }
+
+    private void forwardProposal() {
+        writes.add(follower.put("forwarded", "value"));
+        // Twice, because messages are flushed only after the status has been returned.
+        TestMember.await(follower.node.raftStatus());
+        TestMember.await(follower.node.raftStatus());
+        cluster.network.awaitDelivery(leader.id());
+        TestMember.await(leader.node.raftStatus());
+    }
+
+    @Test
+    void localAndForwardedProposalsShareOneWrite() {
+        forwardProposal();
+        writes.add(leader.put("second", "value"));
+        writes.add(leader.put("third", "value"));
+        logs.get(leader).release();
+        writes.forEach(TestMember::await);
+        assertEquals(3, logs.get(leader).batchSizes().getLast());
+        assertEquals(3, logs.get(follower).batchSizes().getLast());
+    }
+
+    @Test
+    void heldProposalIsReplicatedAtDeadlineWithoutOtherEvents() {
+        long index = logs.get(leader).lastIndex();
+        forwardProposal();
+        assertEquals(index, logs.get(leader).lastIndex());
+        frozen = false;
+        until(() -> logs.get(follower).durableIndex() == index + 1);
+    }
+}
