@@ -32,17 +32,18 @@ class Http2InputFuzzTest {
     }
 
     /** The input is the frames after the preface. */
-    @FuzzTarget(
-            allowedExceptions = {
-                CloseConnectionException.class,
-                DataReader.InsufficientDataAvailableException.class
-            })
+    @FuzzTarget(allowedExceptions = CloseConnectionException.class)
     void frames(byte[] frames) {
         Http2Input input = open(frames);
-        while (true)
-            assertTrue(
-                    input.get().length
-                            <= Http2Frames.HEADER_BYTES + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+        try {
+            while (true) {
+                assertTrue(
+                        input.get().length
+                                <= Http2Frames.HEADER_BYTES + Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+            }
+        } catch (DataReader.InsufficientDataAvailableException e) {
+            // The input has ended.
+        }
     }
 
     static List<byte[]> framesSeeds() {
