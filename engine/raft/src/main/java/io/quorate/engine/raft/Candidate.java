@@ -10,6 +10,9 @@ final class Candidate implements RoleHandler {
     private final Raft raft;
     private final RaftRole role;
 
+    /** The leader whose failure started this election early, or none. */
+    private long downLeader = Raft.NONE;
+
     /**
      * Creates the role.
      *
@@ -104,13 +107,35 @@ final class Candidate implements RoleHandler {
             // The response may carry the future term of a pre-vote, so step down in the current
             // term.
             case LOST -> raft.becomeFollower(raft.term, Raft.NONE);
-            case PENDING -> {}
+            case PENDING -> {
+                boolean isSplit =
+                        raft.tracker.countVotes(false) > 0
+                                && raft.tracker.hasAllVotesExcept(downLeader);
+                if (downLeader != Raft.NONE && isSplit) {
+                    restartEarlyElection();
+                }
+            }
         }
+    }
+
+    /**
+     * Starts over once after a split vote, instead of waiting for the vote of a member that is
+     * down. No rival has won, because the rejections are not a majority either.
+     */
+    private void restartEarlyElection() {
+        raft.becomeFollower(raft.term, Raft.NONE);
+        var earlyElection = new EarlyElection(raft, Raft.NONE);
+        raft.earlyElection = earlyElection;
+        earlyElection.campaign();
     }
 
     private void onElectionWon() {
         if (role == RaftRole.PRE_CANDIDATE) {
+            var earlyElection = raft.earlyElection;
             raft.campaign(Raft.Campaign.ELECTION);
+            if (earlyElection != null && raft.roleHandler instanceof Candidate candidate) {
+                candidate.downLeader = earlyElection.downLeader();
+            }
         } else {
             raft.becomeLeader();
         }

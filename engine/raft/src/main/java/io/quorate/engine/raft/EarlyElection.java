@@ -23,7 +23,8 @@ import io.quorate.engine.raft.protocol.Message;
  * An early election ends when a leader is heard, the term changes, the pre-vote is lost, or the
  * lease of the forgotten leader would have expired. Until then the member would otherwise have
  * ignored all vote requests. The election timer keeps running, so a regular election follows if the
- * early one fails.
+ * early one fails. If five or more voters split the real vote nevertheless, the candidates start
+ * over; see {@link Candidate}.
  */
 final class EarlyElection {
     private enum State {
@@ -33,10 +34,21 @@ final class EarlyElection {
     }
 
     private final Raft raft;
+    private final long downLeader;
     private State state = State.WAITING;
 
-    EarlyElection(Raft raft) {
+    /**
+     * Creates the state.
+     *
+     * @param downLeader the reported leader; none if the election is already the second attempt
+     */
+    EarlyElection(Raft raft, long downLeader) {
         this.raft = raft;
+        this.downLeader = downLeader;
+    }
+
+    long downLeader() {
+        return downLeader;
     }
 
     /** Requests pre-votes, unless this member has yielded or cannot become the leader. */

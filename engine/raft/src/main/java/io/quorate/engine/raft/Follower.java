@@ -257,7 +257,7 @@ final class Follower implements RoleHandler {
         if (!enabled || memberId == Raft.NONE || memberId != raft.leader) return false;
         raft.logger.info("%x found leader %x down at term %d", raft.id, memberId, raft.term);
         raft.leader = Raft.NONE;
-        raft.earlyElection = new EarlyElection(raft);
+        raft.earlyElection = new EarlyElection(raft, memberId);
         return true;
     }
 

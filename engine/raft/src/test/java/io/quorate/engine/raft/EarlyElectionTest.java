@@ -12,6 +12,8 @@ import io.quorate.engine.raft.protocol.MessageType;
 import org.junit.jupiter.api.Test;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -30,6 +32,28 @@ class EarlyElectionTest {
             group.stabilize();
             assertLeader(2, 3);
         }
+    }
+
+    @Test
+    void splitVoteIsResolvedWithoutATimeout() {
+        group = start(5, true);
+        List<Message> delayed = new ArrayList<>();
+        // Members 2 and 3 miss each other's pre-vote, and their vote requests are held back.
+        group.dropIf(message ->
+                message.to() == 1
+                        || (message.type() == MessageType.PRE_VOTE && message.to() <= 3)
+                        || (message.type() == MessageType.VOTE && delayed.add(message)));
+        group.get(4).node.reportDown(1);
+        group.get(5).node.reportDown(1);
+        reportAndCampaign(2);
+        reportAndCampaign(3);
+        group.stabilize();
+        group.isolate(1);
+        // Member 4 hears from member 2 first, and member 5 from member 3.
+        delayed.sort(Comparator.comparing(message -> message.to() != message.from() + 2));
+        delayed.forEach(group::deliver);
+        group.stabilize();
+        assertLeader(2, 4);
     }
 
     @Test
@@ -97,10 +121,13 @@ class EarlyElectionTest {
 
     @Test
     void restartedLeaderVotes() {
-        group.get(1).restart();
-        reportAndCampaign(3);
-        group.stabilize();
-        assertLeader(3, 3);
+        for (int voters = 2; voters <= 3; voters++) {
+            group = start(voters, true);
+            group.get(1).restart();
+            reportAndCampaign(2);
+            group.stabilize();
+            assertLeader(2, 3);
+        }
     }
 
     @Test

@@ -92,6 +92,11 @@ public final class ProgressTracker {
         return membership.voters().voteResult(votes);
     }
 
+    /** Returns whether all voters other than the given one have answered. */
+    public boolean hasAllVotesExcept(long id) {
+        return votes.keySet().containsAll(membership.voters().ids().without(id).toList());
+    }
+
     /** Returns the number of granted or rejected votes, for logging. */
     public int countVotes(boolean granted) {
         int n = 0;

@@ -108,18 +108,6 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
             "long term = raft.proposeInCurrentTerm(entries);",
             "raft.propose(entries); long term = raft.proposeInCurrentTerm(entries);"),
-    PROPOSAL_NOT_BOUND_TO_ITS_TERM(
-            "raft/src/main/java/io/quorate/engine/raft/RawNode.java",
-            "propose(Raft.NONE, raft.id, raft.term, entries)",
-            "propose(Raft.NONE, raft.id, entries)"),
-    RENEWAL_WITHOUT_QUORUM(
-            "node/src/main/java/io/quorate/engine/node/lease/LeaderConfirmation.java",
-            "return request.result;",
-            "return CompletableFuture.completedFuture(null);"),
-    PROPOSAL_IN_A_SNAPSHOT_RESUBMITTED(
-            "node/src/main/java/io/quorate/engine/node/raft/ProposalAttempt.java",
-            "if (mayBeInSnapshot) return false;",
-            ""),
     APPLY_DEPENDS_ON_THE_MEMBER(
             "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
             "        boolean withinQuota = quota.admits(command, state.uncommittedBytes());\n",

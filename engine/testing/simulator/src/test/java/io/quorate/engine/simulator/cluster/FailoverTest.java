@@ -2,6 +2,7 @@ package io.quorate.engine.simulator.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.Node;
@@ -83,7 +84,8 @@ class FailoverTest {
             requests.forEach(CompletableFuture::join);
             run(3_000);
             for (Machine follower : followers) {
-                if (!split) assertEquals(term + 1, node(follower).term(), "seed " + seed);
+                // Only four survivors can split the vote.
+                if (members == 3) assertEquals(term + 1, node(follower).term(), "seed " + seed);
                 assertEquals(
                         revision + 11L * followers.size(),
                         node(follower).state().revision(),
@@ -171,14 +173,16 @@ class FailoverTest {
     void hostThatFlapsForAllPeersLosesLeadershipOnce(int members) {
         for (seed = 1; seed <= SEEDS; seed++) {
             start(members);
-            long term = node(leader).term();
+            long newTerm = 0;
             for (int flap = 0; flap < 10; flap++) {
                 rejectLeader();
                 run(300);
                 cluster.network().heal();
                 run(300);
+                if (flap == 0) newTerm = node(leader).term();
             }
-            assertEquals(term + 1, node(leader).term(), "seed " + seed);
+            assertNotEquals(leader, cluster.leader(), "seed " + seed);
+            assertEquals(newTerm, node(leader).term(), "seed " + seed);
         }
     }
 
