@@ -1,18 +1,13 @@
 package io.quorate.backend.encryption;
 
-import com.google.crypto.tink.Aead;
-import com.google.crypto.tink.InsecureSecretKeyAccess;
-import com.google.crypto.tink.aead.AesGcmKey;
-import com.google.crypto.tink.aead.AesGcmParameters;
-import com.google.crypto.tink.aead.subtle.AesGcmAead;
+import com.google.crypto.tink.aead.internal.InsecureNonceAesGcmJce;
 import com.google.crypto.tink.prf.Prf;
-import com.google.crypto.tink.subtle.Random;
-import com.google.crypto.tink.util.SecretBytes;
 
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +23,10 @@ import java.util.function.Supplier;
  * messages. No counter is stored, so a crash or a copied directory cannot reset one.
  *
  * <p>A ciphertext consists of the subkey ID (8 bytes), the nonce (12), the data and the tag (16).
+ *
+ * <p>The nonces are drawn here, although Tink's {@code Aead} could do that. It creates a random
+ * number generator for each thread, which costs far more than the encryption, and the Raft loop
+ * often runs on the new virtual thread of a request.
  */
 final class RecordCipher {
     /** The difference in length between a ciphertext and its plaintext. */
@@ -35,16 +34,17 @@ final class RecordCipher {
 
     private static final int KEY_BYTES = 32;
     private static final int NONCE_BYTES = 12;
-    private static final int TAG_BYTES = 16;
+    private static final int HEADER_BYTES = Long.BYTES + NONCE_BYTES;
     private static final long MESSAGES_PER_SUBKEY = 1L << 28;
     private static final int MAX_CACHED_SUBKEYS = 1024;
+    private static final SecureRandom RANDOM = new SecureRandom();
 
     private final Prf subkeyDerivation;
     private final long messagesPerSubkey;
-    private final Map<Long, Aead> subkeysById = new ConcurrentHashMap<>();
+    private final Map<Long, InsecureNonceAesGcmJce> subkeysById = new ConcurrentHashMap<>();
     private volatile Subkey current;
 
-    private record Subkey(long id, Aead aead, AtomicLong messageCount) {}
+    private record Subkey(long id, InsecureNonceAesGcmJce aead, AtomicLong messageCount) {}
 
     RecordCipher(Prf subkeyDerivation) {
         this(subkeyDerivation, MESSAGES_PER_SUBKEY);
@@ -63,12 +63,12 @@ final class RecordCipher {
             subkey = newSubkey(subkeyDerivation);
             current = subkey;
         }
+        byte[] nonce = new byte[NONCE_BYTES];
+        RANDOM.nextBytes(nonce);
         try {
-            byte[] sealed = subkey.aead.encrypt(plaintext, location);
-            return ByteBuffer.allocate(Long.BYTES + sealed.length)
-                    .putLong(subkey.id)
-                    .put(sealed)
-                    .array();
+            byte[] ciphertext = subkey.aead.encrypt(nonce, plaintext, HEADER_BYTES, location);
+            ByteBuffer.wrap(ciphertext).putLong(subkey.id).put(nonce);
+            return ciphertext;
         } catch (GeneralSecurityException e) {
             throw providerFailure(e);
         }
@@ -82,17 +82,17 @@ final class RecordCipher {
      */
     byte[] decrypt(byte[] ciphertext, byte[] location, Supplier<String> description) {
         if (ciphertext.length < OVERHEAD_BYTES) throw notAuthentic(description);
-        Aead aead = cachedSubkey(ByteBuffer.wrap(ciphertext).getLong());
-        byte[] sealed = Arrays.copyOfRange(ciphertext, Long.BYTES, ciphertext.length);
+        InsecureNonceAesGcmJce aead = cachedSubkey(ByteBuffer.wrap(ciphertext).getLong());
+        byte[] nonce = Arrays.copyOfRange(ciphertext, Long.BYTES, HEADER_BYTES);
         try {
-            return aead.decrypt(sealed, location);
+            return aead.decrypt(nonce, ciphertext, HEADER_BYTES, location);
         } catch (GeneralSecurityException e) {
             throw notAuthentic(description);
         }
     }
 
-    private Aead cachedSubkey(long id) {
-        Aead aead = subkeysById.get(id);
+    private InsecureNonceAesGcmJce cachedSubkey(long id) {
+        InsecureNonceAesGcmJce aead = subkeysById.get(id);
         if (aead != null) return aead;
         if (subkeysById.size() >= MAX_CACHED_SUBKEYS) subkeysById.clear();
         aead = deriveSubkey(subkeyDerivation, id);
@@ -101,26 +101,14 @@ final class RecordCipher {
     }
 
     private static Subkey newSubkey(Prf derivation) {
-        long id = ByteBuffer.wrap(Random.randBytes(Long.BYTES)).getLong();
+        long id = RANDOM.nextLong();
         return new Subkey(id, deriveSubkey(derivation, id), new AtomicLong());
     }
 
-    private static Aead deriveSubkey(Prf derivation, long id) {
+    private static InsecureNonceAesGcmJce deriveSubkey(Prf derivation, long id) {
         try {
             byte[] input = ByteBuffer.allocate(Long.BYTES).putLong(id).array();
-            byte[] key = derivation.compute(input, KEY_BYTES);
-            AesGcmParameters parameters =
-                    AesGcmParameters.builder()
-                            .setKeySizeBytes(KEY_BYTES)
-                            .setIvSizeBytes(NONCE_BYTES)
-                            .setTagSizeBytes(TAG_BYTES)
-                            .setVariant(AesGcmParameters.Variant.NO_PREFIX)
-                            .build();
-            return AesGcmAead.create(
-                    AesGcmKey.builder()
-                            .setParameters(parameters)
-                            .setKeyBytes(SecretBytes.copyFrom(key, InsecureSecretKeyAccess.get()))
-                            .build());
+            return new InsecureNonceAesGcmJce(derivation.compute(input, KEY_BYTES));
         } catch (GeneralSecurityException e) {
             throw providerFailure(e);
         }
