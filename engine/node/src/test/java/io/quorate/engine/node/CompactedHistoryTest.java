@@ -138,6 +138,26 @@ class CompactedHistoryTest {
         assertEquals(List.of(), state.alarms());
     }
 
+    @Test
+    void liveKeysRaiseTheMemoryAlarmAlthoughACompactionIsAlwaysPending() {
+        MemoryBudget memory = MemoryBudget.ofHeap(16 << 20);
+        start(-1, TestMember.CONFIG.with(memory));
+        String suffix = "k".repeat((int) (memory.stateBytes() / 100));
+        for (int i = 0; state.memoryBytes() < memory.stateBytes() / 100 * 95; i++) {
+            await(member.put(i + suffix, ""));
+        }
+        List<Command> commands = new ArrayList<>();
+        for (int i = 1; i <= 12; i++) {
+            commands.add(TestMember.putCommand(-i + suffix, ""));
+            commands.add(new Command.Compact(state.revision() + i, false));
+        }
+
+        var _ = proposeInOneBatch(commands);
+
+        TestCluster.until(() -> !state.alarms().isEmpty());
+        assertEquals(List.of(new Alarm(member.node.memberId(), Alarm.NOSPACE)), state.alarms());
+    }
+
     private List<Command> overwritesAndCompactions(int count) {
         List<Command> commands = new ArrayList<>();
         for (int i = 1; i <= count; i++) {

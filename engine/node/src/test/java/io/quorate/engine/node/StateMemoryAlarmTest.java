@@ -102,6 +102,17 @@ class StateMemoryAlarmTest {
     }
 
     @Test
+    void growthDuringCompactionRaisesAlarmOnceItHasFinished() {
+        AtomicLong used = new AtomicLong(90);
+        StateMemoryLimit limit = new StateMemoryLimit(100, used::get);
+        used.set(120);
+        assertFalse(limit.update(true, true));
+        used.set(110);
+        assertTrue(limit.update(true, false));
+        assertFalse(limit.update(true, false), "without further growth");
+    }
+
+    @Test
     void alarmOfAnotherMemberLimitsGrowthOfRoles() {
         var config = TestMember.CONFIG.with(MemoryBudget.ofHeap(1 << 30));
         try (TestMember large =

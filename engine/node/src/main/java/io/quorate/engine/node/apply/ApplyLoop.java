@@ -100,7 +100,7 @@ public final class ApplyLoop implements EventLoop {
      *
      * @param raiseQuotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
      *     succeeded or failed
-     * @param checkMemory checks the memory usage of the state after each iteration
+     * @param checkMemory checks the memory usage of the state, at least after each iteration
      * @param compaction runs the steps of physical compaction
      * @param maxUncommittedBytes the heap size of applied changes above which they are committed
      * @param lessor notified of granted and revoked leases before their proposals complete
@@ -265,6 +265,8 @@ public final class ApplyLoop implements EventLoop {
     private void reclaimSpaceFor(Command command) {
         while (!commitDeferred && !stopRequested && compaction.mustReclaimBefore(command)) {
             compaction.reclaim(() -> commitDeferred = !checkpointer.commitLazily(state));
+            // By the end of the iteration, another compaction may be pending and defer the alarm.
+            checkMemory.run();
         }
     }
 

@@ -25,8 +25,8 @@ public final class StateMemoryLimit {
     private final long shareBytes;
     private final LongSupplier usedBytes;
 
-    /** Confined to the apply thread. */
-    private long previousBytes;
+    /** The size above which the state has grown. Confined to the apply thread. */
+    private long baselineBytes;
 
     /**
      * Creates the limit, and logs a warning if the state already exceeds it.
@@ -37,8 +37,8 @@ public final class StateMemoryLimit {
     public StateMemoryLimit(long shareBytes, LongSupplier usedBytes) {
         this.shareBytes = shareBytes;
         this.usedBytes = usedBytes;
-        this.previousBytes = usedBytes.getAsLong();
-        if (previousBytes > shareBytes) warn("state exceeds its memory share");
+        this.baselineBytes = usedBytes.getAsLong();
+        if (baselineBytes > shareBytes) warn("state exceeds its memory share");
     }
 
     /** Returns whether a command may be proposed: the state has room, or the command needs none. */
@@ -91,11 +91,15 @@ public final class StateMemoryLimit {
      */
     public boolean update(boolean caughtUp, boolean compacting) {
         long bytes = usedBytes.getAsLong();
-        boolean grew = bytes > previousBytes;
-        previousBytes = bytes;
+        if (compacting) {
+            // Growth during a compaction must still count when the compaction has finished.
+            baselineBytes = Math.min(baselineBytes, bytes);
+            return false;
+        }
+        boolean grew = bytes > baselineBytes;
+        baselineBytes = bytes;
         SpacePressure pressure = SpacePressure.of(bytes, shareBytes);
         return grew
-                && !compacting
                 && (caughtUp ? pressure != SpacePressure.NONE : pressure == SpacePressure.CRITICAL);
     }
 
