@@ -38,7 +38,10 @@ class RecordCipherTest {
         cipher.encrypt(PLAINTEXT, LOCATION);
         Set<String> nonces = ConcurrentHashMap.newKeySet();
         Runnable encrypt =
-                () -> nonces.add(HexFormat.of().formatHex(cipher.encrypt(PLAINTEXT, LOCATION), 8, 20));
+                () ->
+                        nonces.add(
+                                HexFormat.of()
+                                        .formatHex(cipher.encrypt(PLAINTEXT, LOCATION), 8, 20));
         var provider = new CountingProvider();
         Security.insertProviderAt(provider, 1);
         try {
@@ -60,11 +63,13 @@ class RecordCipherTest {
         CountingProvider() {
             super("counting", "1", "counts random number generators");
             SecureRandom random = new SecureRandom();
-            Service original = random.getProvider().getService("SecureRandom", random.getAlgorithm());
+            Service original =
+                    random.getProvider().getService("SecureRandom", random.getAlgorithm());
             putService(
                     new Service(this, "SecureRandom", "counted", "unused", null, null) {
                         @Override
-                        public Object newInstance(Object parameter) throws NoSuchAlgorithmException {
+                        public Object newInstance(Object parameter)
+                                throws NoSuchAlgorithmException {
                             generators.incrementAndGet();
                             return original.newInstance(parameter);
                         }

@@ -425,13 +425,21 @@ public final class PluginRegistry {
          */
         public RaftLog openLog(StorageEnv env) {
             String operation = "open the raft log in " + env.directory();
-            return PluginCalls.run("storage", provider, operation, () -> provider.openLog(env));
+            RaftLog log =
+                    PluginCalls.run("storage", provider, operation, () -> provider.openLog(env));
+            return isDecorated() ? new DecoratorFailures(name()).translate(log) : log;
         }
 
         /** Opens the state store. Throws the same exceptions as {@link #openLog}. */
         public StateStore openState(StorageEnv env) {
             String operation = "open the state store in " + env.directory();
-            return PluginCalls.run("storage", provider, operation, () -> provider.openState(env));
+            StateStore state =
+                    PluginCalls.run("storage", provider, operation, () -> provider.openState(env));
+            return isDecorated() ? new DecoratorFailures(name()).translate(state) : state;
+        }
+
+        private boolean isDecorated() {
+            return provider instanceof DecoratedStorageProvider;
         }
     }
 }
