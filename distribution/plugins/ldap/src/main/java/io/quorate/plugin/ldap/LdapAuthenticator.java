@@ -10,7 +10,6 @@ import com.unboundid.ldap.sdk.SearchRequest;
 import com.unboundid.ldap.sdk.SearchResultEntry;
 import com.unboundid.ldap.sdk.SearchScope;
 import com.unboundid.ldap.sdk.extensions.StartTLSExtendedRequest;
-import com.unboundid.util.ssl.HostNameSSLSocketVerifier;
 
 import io.quorate.spi.authentication.Authenticator;
 import io.quorate.spi.authentication.Credentials;
@@ -59,10 +58,7 @@ final class LdapAuthenticator implements Authenticator {
         options.setFollowReferrals(false);
         options.setUseSynchronousMode(true);
         // The SDK does not verify host names by default.
-        options.setSSLSocketVerifier(
-                new HostNameSSLSocketVerifier(
-                        /* allowWildcards= */ true,
-                        /* checkCNWhenSubjectAltNameIsPresent= */ false));
+        options.setSSLSocketVerifier(new StrictHostNameVerifier());
     }
 
     @Override

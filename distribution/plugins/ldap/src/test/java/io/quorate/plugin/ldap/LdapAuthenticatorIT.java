@@ -140,6 +140,22 @@ class LdapAuthenticatorIT extends AuthenticatorContract {
         }
     }
 
+    @Test
+    void certificateMustMatchAnIpAddress() throws IOException {
+        for (String url : List.of(slapd.ldapsUrl(), slapd.ldapUrl())) {
+            var values = settingsWith("urls", url.replace("localhost", "127.0.0.1"));
+            var failure = assertThrows(IOException.class, () -> login(values, "alice"));
+            assertTrue(failure.getMessage().contains("not valid for"), failure::getMessage);
+        }
+        try (var other = new Slapd(directory.resolve("address"), "127.0.0.1")) {
+            for (String url : List.of(other.ldapsUrl(), other.ldapUrl())) {
+                Map<String, String> values = other.settings();
+                values.put("urls", url.replace("localhost", "127.0.0.1"));
+                assertEquals(ALICE, login(values, "alice"));
+            }
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"ldap", "ldaps"})
     void serverThatDoesNotRespondTimesOut(String scheme) throws IOException {

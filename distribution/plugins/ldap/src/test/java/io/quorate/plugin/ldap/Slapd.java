@@ -39,7 +39,7 @@ public final class Slapd implements AutoCloseable {
     private final int tlsPort = freePort();
     private Process process;
 
-    /** Starts a server whose certificate is valid for a host name. */
+    /** Starts a server whose certificate is valid for a host name or an IPv4 address. */
     public Slapd(Path directory, String hostName) throws IOException {
         String missing =
                 "slapd not found; install it with distribution/testing/e2e/src/test/sh/slapd.sh";
@@ -49,7 +49,8 @@ public final class Slapd implements AutoCloseable {
         run(
                 "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
                         + " -keyout key.pem -out cert.pem -subj /CN=localhost"
-                        + " -addext subjectAltName=DNS:"
+                        + " -addext subjectAltName="
+                        + (Character.isDigit(hostName.charAt(0)) ? "IP:" : "DNS:")
                         + hostName);
         Files.writeString(directory.resolve("password"), PASSWORD + "\n");
         start(true);
