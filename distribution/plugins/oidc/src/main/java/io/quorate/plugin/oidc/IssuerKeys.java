@@ -20,6 +20,10 @@ import java.text.ParseException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
@@ -108,14 +112,44 @@ final class IssuerKeys implements JWKSource<SecurityContext> {
     private void fetchIfAllowed() {
         if (nanoTime.getAsLong() - nextFetchNanos < 0) return;
         try {
-            URI url = settings.jwksUrl().isPresent() ? settings.jwksUrl().get() : discoverJwksUrl();
-            cached = new CachedKeys(JWKSet.parse(download(url)), nanoTime.getAsLong());
-        } catch (IOException | ParseException | RuntimeException e) {
-            lastFailure = e.toString();
-            LOG.log(WARNING, "authentication plugin oidc cannot fetch the issuer's keys: " + e);
+            cached = new CachedKeys(fetchWithinTimeout(), nanoTime.getAsLong());
+        } catch (CompletionException e) {
+            lastFailure =
+                    e.getCause() instanceof TimeoutException
+                            ? "no complete response within " + settings.timeout().toMillis() + " ms"
+                            : String.valueOf(e.getCause());
+            LOG.log(
+                    WARNING,
+                    "authentication plugin oidc cannot fetch the issuer's keys: " + lastFailure);
         } finally {
             nextFetchNanos = nanoTime.getAsLong() + settings.minFetchInterval().toNanos();
         }
+    }
+
+    /**
+     * Fetches the keys on a virtual thread, because interrupting one closes its socket. Socket
+     * timeouts alone do not limit a response that keeps arriving slowly.
+     */
+    private JWKSet fetchWithinTimeout() {
+        var keys = new CompletableFuture<JWKSet>();
+        Thread fetcher =
+                Thread.startVirtualThread(() -> {
+                    try {
+                        keys.complete(fetch());
+                    } catch (IOException | ParseException | RuntimeException e) {
+                        keys.completeExceptionally(e);
+                    }
+                });
+        try {
+            return keys.orTimeout(settings.timeout().toNanos(), TimeUnit.NANOSECONDS).join();
+        } finally {
+            fetcher.interrupt();
+        }
+    }
+
+    private JWKSet fetch() throws IOException, ParseException {
+        URI url = settings.jwksUrl().isPresent() ? settings.jwksUrl().get() : discoverJwksUrl();
+        return JWKSet.parse(download(url));
     }
 
     /** Implements OpenID Connect Discovery 1.0, section 4. */

@@ -29,7 +29,7 @@ import javax.net.ssl.TrustManagerFactory;
  * The validated settings of the plugin.
  *
  * @param jwksUrl empty to find it by discovery
- * @param timeout the limit for connecting to the issuer and for each read
+ * @param timeout the limit for fetching the keys, including discovery
  * @param refreshInterval the age at which the keys are fetched again
  * @param minFetchInterval the minimum time between two attempts to fetch the keys
  * @param maxKeyAge the age at which keys that cannot be refreshed are no longer used
@@ -68,7 +68,7 @@ record OidcSettings(
         Duration timeout =
                 settings.getDuration(
                         "timeout",
-                        Duration.ofSeconds(2),
+                        Duration.ofSeconds(4),
                         Duration.ofMillis(100),
                         Duration.ofMinutes(1));
         Duration refreshInterval =

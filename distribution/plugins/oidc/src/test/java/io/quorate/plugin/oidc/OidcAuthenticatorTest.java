@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.JWK;
@@ -31,6 +33,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -39,6 +44,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** Runs the TCK and the plugin's own tests against an HTTPS server. */
 class OidcAuthenticatorTest extends AuthenticatorContract {
@@ -229,6 +237,32 @@ class OidcAuthenticatorTest extends AuthenticatorContract {
     void oversizedKeySetIsNotUsed() {
         issuer.keys += " ".repeat(600 << 10);
         assertFails("limit");
+    }
+
+    @Test
+    void slowResponseIsAbandonedAndItsConnectionClosed() throws IOException {
+        try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var disconnected =
+                    CompletableFuture.runAsync(
+                            () -> sendEndlessResponse(server), Thread::startVirtualThread);
+            configure("jwks-url", "http://127.0.0.1:" + server.getLocalPort(), "timeout", "2s");
+
+            assertFails("no complete response within 2000 ms");
+            disconnected.orTimeout(30, TimeUnit.SECONDS).join();
+        }
+    }
+
+    /** Sends a byte more often than a read times out, until the client disconnects. */
+    private static void sendEndlessResponse(ServerSocket server) {
+        try (Socket client = server.accept()) {
+            client.getOutputStream().write("HTTP/1.0 200 OK\r\n\r\n".getBytes(US_ASCII));
+            while (true) {
+                client.getOutputStream().write(' ');
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+            }
+        } catch (IOException expected) {
+            // The client has closed the connection.
+        }
     }
 
     @Test
