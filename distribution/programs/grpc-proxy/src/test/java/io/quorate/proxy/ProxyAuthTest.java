@@ -17,7 +17,11 @@ import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.auth.Permission;
+import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.proxy.TestMember.ClientListener;
+import io.quorate.spi.authentication.Authenticator;
+import io.quorate.spi.authentication.Decision;
+import io.quorate.spi.authentication.Identity;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,7 +29,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 
 /** Tests that each client of the proxy acts with its own credentials. */
 @Timeout(120)
@@ -34,10 +43,22 @@ final class ProxyAuthTest {
     private static ClientListener listener;
     private static GrpcProxy proxy;
     private static Client rootClient;
+    private static AuthenticationPlugins plugins;
+    private static volatile Decision decision = new Decision.Abstain();
 
     @BeforeAll
     static void start() {
         member = new TestMember();
+        Authenticator authenticator = _ -> decision;
+        plugins =
+                new AuthenticationPlugins(
+                        new TreeMap<>(Map.of("test", authenticator)),
+                        Duration.ofMinutes(1),
+                        /* sessionTtl= */ Duration.ofSeconds(2),
+                        1 << 20,
+                        InstantSource.system(),
+                        System::nanoTime);
+        member.delegateTo(plugins);
         listener = member.openListener();
         proxy = TestProxies.start(ClientConfig.of(listener.endpoint()));
         try (Client anonymousClient = connect("", "")) {
@@ -60,6 +81,7 @@ final class ProxyAuthTest {
         rootClient.close();
         proxy.close();
         member.close();
+        plugins.close();
     }
 
     private static void addUser(Client client, String name, String role) {
@@ -155,6 +177,37 @@ final class ProxyAuthTest {
             aliceWatch.expect("0 canceled @1");
             rootClient.kv().put("secret/b", "3");
             annWatch.expect("0 @2: secret/b=3 (2)");
+        }
+    }
+
+    @Test
+    void externalUserDoesNotOutliveItsSessionOnASharedWatch() {
+        long baseRevision = member.revision();
+        decision = new Decision.Accept(new Identity("eve", Set.of("reader")));
+        try (Client alice = connect("alice", "pw");
+                TestWatchStream aliceWatch = watchSecretPrefix(alice, baseRevision)) {
+            aliceWatch.expect("0 created @0");
+            try (Client eve =
+                            Client.connect(
+                                    ClientConfig.of(proxy.address().text())
+                                            .withAuthToken("bearer"));
+                    TestWatchStream eveWatch = watchSecretPrefix(eve, baseRevision)) {
+                eveWatch.expect("0 created @0");
+
+                // While the token is valid, the proxy resumes the watch in a new session.
+                double streams = member.startedRpcCount("Watch");
+                TestMember.await(
+                        "the session is renewed", () -> member.startedRpcCount("Watch") > streams);
+                rootClient.kv().put("secret/c", "1");
+                eveWatch.expect("0 @1: secret/c=1 (1)");
+
+                decision = new Decision.Reject("removed from the directory");
+                Status status =
+                        assertThrows(StatusRuntimeException.class, eveWatch::next).getStatus();
+                assertEquals(Status.Code.UNAVAILABLE, status.getCode(), status::toString);
+            }
+            rootClient.kv().put("secret/c", "2");
+            aliceWatch.expect("0 @1: secret/c=1 (1)", "0 @2: secret/c=2 (2)");
         }
     }
 

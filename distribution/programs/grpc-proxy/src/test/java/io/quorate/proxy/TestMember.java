@@ -13,11 +13,13 @@ import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.service.v3.config.ServiceSettings;
+import io.quorate.engine.state.command.Command;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -96,6 +99,12 @@ public final class TestMember implements AutoCloseable {
     /** Returns the current number of watch streams on the member. */
     int watchStreamCount() {
         return node.state().watches().openStreamCount();
+    }
+
+    /** Sets the authentication plugins, and the protocol version that they need. */
+    void delegateTo(AuthenticationPlugins plugins) {
+        node.authentication().delegateTo(plugins);
+        node.propose(new Command.ClusterVersion("3.7.0", OptionalInt.of(3))).join();
     }
 
     public long revision() {

@@ -53,6 +53,7 @@ public final class Authentication {
     private final StateMachine state;
     private final TokenProvider tokenProvider;
     private final LongSupplier nanoTime;
+    private final InstantSource wallClock;
     private final long maxWaitNanos;
     private final Supplier<CompletableFuture<Void>> readIndex;
 
@@ -90,7 +91,7 @@ public final class Authentication {
      * @param tokenConfig the type of token that this member issues
      * @param maxTokenBytes the heap that tokens may retain
      * @param nanoTime a monotonic clock
-     * @param wallClock the clock for JWT expiry
+     * @param wallClock the clock for the expiry of JWTs and external sessions
      * @param maxWait how long a caller waits for this member to apply the login of its token
      * @param readIndex starts a ReadIndex request, which completes once that index is applied
      */
@@ -106,6 +107,7 @@ public final class Authentication {
                 state,
                 TokenProvider.of(tokenConfig, maxTokenBytes, nanoTime, wallClock),
                 nanoTime,
+                wallClock,
                 maxWait.toNanos(),
                 readIndex);
     }
@@ -119,11 +121,13 @@ public final class Authentication {
             StateMachine state,
             TokenProvider tokenProvider,
             LongSupplier nanoTime,
+            InstantSource wallClock,
             long maxWaitNanos,
             Supplier<CompletableFuture<Void>> readIndex) {
         this.state = state;
         this.tokenProvider = tokenProvider;
         this.nanoTime = nanoTime;
+        this.wallClock = wallClock;
         this.maxWaitNanos = maxWaitNanos;
         this.appliedIndex = state.applied().index();
         this.lastPurgeNanos = nanoTime.getAsLong();
@@ -185,6 +189,23 @@ public final class Authentication {
             }
         }
         return awaitApplied(requiredIndex.getAsLong()).thenApply(ignored -> resolve(token));
+    }
+
+    /**
+     * Returns the time until the session of a token ends.
+     *
+     * @param token one that has been {@linkplain #resolveCaller resolved} to an external user
+     * @return a future with zero or less if the session has ended. It may also fail like that of
+     *     {@link #resolveCaller}
+     */
+    public CompletableFuture<Duration> remainingSession(String token) {
+        AuthenticationPlugins delegate = plugins;
+        CompletableFuture<Long> expiry =
+                delegate != null && !tokenProvider.hasOwnFormat(token)
+                        ? delegate.verifyToken(token).thenApply(ExternalSession::expiry)
+                        : CompletableFuture.completedFuture(tokenProvider.sessionExpiry(token));
+        return expiry.thenApply(
+                seconds -> Duration.ofSeconds(seconds).minusMillis(wallClock.millis()));
     }
 
     /**

@@ -1,8 +1,5 @@
 package io.quorate.engine.auth;
 
-import static java.lang.System.Logger.Level.WARNING;
-
-import io.quorate.api.common.LogFields;
 import io.quorate.api.common.PluginFailureException;
 import io.quorate.api.common.PluginInvoker;
 import io.quorate.engine.state.model.EtcdError;
@@ -44,8 +41,6 @@ public final class AuthenticationPlugins implements AutoCloseable {
     /** The heap that a verification retains, apart from its token. */
     private static final int VERIFICATION_BYTES = 256;
 
-    private static final int MAX_LOGGED_CHARS = 256;
-
     private record Plugin(String name, Authenticator authenticator, PluginInvoker invoker) {}
 
     private final List<Plugin> plugins;
@@ -60,6 +55,8 @@ public final class AuthenticationPlugins implements AutoCloseable {
 
     /** Bearer tokens that are being verified or were denied. */
     private final TokenCache<Verification> verifications;
+
+    private final DenialLog denials;
 
     /**
      * Creates the chain, which takes ownership of the authenticators.
@@ -83,6 +80,7 @@ public final class AuthenticationPlugins implements AutoCloseable {
         this.sessionTtl = sessionTtl;
         this.wallClock = wallClock;
         this.nanoTime = nanoTime;
+        this.denials = new DenialLog(LOG, nanoTime);
         this.sessions = new TokenCache<>(maxCacheBytes / 4 * 3);
         this.verifications = new TokenCache<>(maxCacheBytes / 4);
     }
@@ -194,22 +192,15 @@ public final class AuthenticationPlugins implements AutoCloseable {
                 : CompletableFuture.completedFuture(session);
     }
 
-    private static CompletableFuture<ExternalSession> deny(
+    private CompletableFuture<ExternalSession> deny(
             String plugin, Credentials credentials, String reason) {
         String user = credentials instanceof Credentials.Password login ? login.user() : "";
-        LOG.log(
-                WARNING,
-                "invalid authentication was requested",
-                LogFields.of("user", truncate(user), "plugin", plugin, "error", truncate(reason)));
+        denials.add(plugin, user, reason);
         EtcdError error =
                 credentials instanceof Credentials.Password
                         ? EtcdError.AUTH_FAILED
                         : EtcdError.INVALID_AUTH_TOKEN;
         return CompletableFuture.failedFuture(error.exception());
-    }
-
-    private static String truncate(String text) {
-        return text.substring(0, Math.min(text.length(), MAX_LOGGED_CHARS));
     }
 
     /** Closes the plugins. A plugin that fails or hangs while closing is logged and abandoned. */

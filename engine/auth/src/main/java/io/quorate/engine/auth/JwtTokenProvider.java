@@ -10,6 +10,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.spi.authentication.Credentials;
 import io.quorate.spi.authentication.Identity;
 
 import java.text.ParseException;
@@ -92,7 +93,8 @@ final class JwtTokenProvider implements TokenProvider {
 
     @Override
     public boolean hasOwnFormat(String token) {
-        if (claimsCache.containsKey(token)) return true;
+        // No plugin gets a longer token, so its unverified payload need not be parsed.
+        if (token.length() > Credentials.MAX_LENGTH || claimsCache.containsKey(token)) return true;
         try {
             Map<?, ?> claims = parse(token).getPayload().toJSONObject();
             return claims != null
@@ -119,6 +121,13 @@ final class JwtTokenProvider implements TokenProvider {
                     LogFields.of("error", String.valueOf(e.getMessage())));
             return Optional.empty();
         }
+    }
+
+    @Override
+    public long sessionExpiry(String token) {
+        return verifiedClaims(token).get("exp") instanceof Number expiry
+                ? expiry.longValue()
+                : Long.MAX_VALUE;
     }
 
     private Map<?, ?> verifiedClaims(String token) {

@@ -42,6 +42,11 @@ final class NoopTokenProvider implements TokenProvider {
     }
 
     @Override
+    public long sessionExpiry(String token) {
+        return 0;
+    }
+
+    @Override
     public void invalidate(String user) {}
 
     @Override

@@ -183,6 +183,12 @@ final class SimpleTokenProvider implements TokenProvider {
                         : entry.session.toCaller(authRevision));
     }
 
+    @Override
+    public long sessionExpiry(String token) {
+        Entry entry = tokens.get(token);
+        return entry == null || entry.session == null ? 0 : entry.session.expiry();
+    }
+
     private boolean isExpired(Entry entry, long nowNanos) {
         return nowNanos - entry.expiryNanos > 0
                 || (entry.session != null && entry.session.isExpired(wallClock));

@@ -76,6 +76,12 @@ interface TokenProvider {
      */
     Optional<Caller> resolveCaller(String token, long authRevision);
 
+    /**
+     * Returns the end of the session of a token that has been resolved to an external user, in
+     * seconds since the epoch; 0 if the token has been invalidated since.
+     */
+    long sessionExpiry(String token);
+
     /** Invalidates the tokens of a user. */
     void invalidate(String user);
 

@@ -53,7 +53,12 @@ class AuthenticationTest {
 
     private Authentication newAuthentication(TokenProvider tokens) {
         return new Authentication(
-                state, tokens, () -> nowNanos, MAX_WAIT_NANOS, () -> readIndexResult);
+                state,
+                tokens,
+                () -> nowNanos,
+                InstantSource.system(),
+                MAX_WAIT_NANOS,
+                () -> readIndexResult);
     }
 
     private void recordSyncPoint() {

@@ -116,6 +116,20 @@ class ExternalUsersTest {
                 member.resolveCaller(token)::join);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void remainingSessionCountsDownForEachKindOfToken(boolean jwt) {
+        if (jwt) start(JWT, LONG_TIMEOUT);
+        String token = login();
+        member.resolveCaller("bearer").join();
+        now = now.plusMillis(1500);
+
+        Duration expected = SESSION_TTL.minusMillis(1500);
+        assertEquals(expected, member.remainingSession(token).join());
+        assertEquals(expected, otherMember.remainingSession(token).join());
+        assertEquals(expected, member.remainingSession("bearer").join());
+    }
+
     @Test
     void jwtNamesNoLocalUser() {
         start(JWT, LONG_TIMEOUT);
@@ -239,8 +253,10 @@ class ExternalUsersTest {
         assertFails(EtcdError.AUTH_FAILED, this::login);
     }
 
-    @Test
-    void emptyAndOversizedCredentialsReachNoPlugin() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void emptyAndOversizedCredentialsReachNoPlugin(boolean jwt) {
+        if (jwt) start(JWT, LONG_TIMEOUT);
         for (String text : List.of("", "x".repeat(Credentials.MAX_LENGTH + 1))) {
             assertFails(EtcdError.AUTH_FAILED, member.newExternalLoginCommand("u", text)::join);
             assertFails(EtcdError.AUTH_FAILED, member.newExternalLoginCommand(text, "p")::join);

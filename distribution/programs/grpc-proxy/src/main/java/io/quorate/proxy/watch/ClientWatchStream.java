@@ -101,7 +101,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     // ---- called by the coalescer
 
     /** Acknowledges the pending creation, and assigns a watch ID unless the client chose one. */
-    void onCreated(ResponseHeader header) {
+    void onCreated(WatchResponse response) {
         ClientWatch watcher = requireNonNull(pendingCreate);
         pendingCreate = null;
         if (watcher.id == 0) {
@@ -111,12 +111,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
             watcher.id = nextWatchId++;
         }
         watchers.put(watcher.id, watcher);
-        send(
-                WatchResponse.newBuilder()
-                        .setHeader(header)
-                        .setWatchId(watcher.id)
-                        .setCreated(true)
-                        .build());
+        send(response.toBuilder().setWatchId(watcher.id).build());
         scheduleNextRead();
     }
 

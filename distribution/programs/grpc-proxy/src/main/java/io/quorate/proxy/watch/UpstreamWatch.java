@@ -20,6 +20,9 @@ final class UpstreamWatch {
     /** Whether the member has created the watch on the current connection. */
     boolean established;
 
+    /** Whether the member ends the watch with its caller's session, so that it cannot be shared. */
+    boolean sessionBound;
+
     /**
      * All events before this revision have been received. Before the first creation, it is the
      * client's start revision, or 0 for "now".

@@ -3,6 +3,7 @@ package io.quorate.proxy.watch;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.grpc.Status;
+import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchCancelRequest;
 import io.quorate.api.proto.WatchGrpc;
@@ -276,7 +277,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         } else if (stillNeeded) {
             watch.id = envelope.getWatchId();
             watchesById.put(watch.id, watch);
-            coalescer.onCreated(watch, envelope.getHeader());
+            watch.sessionBound =
+                    envelope.getUnknownFields().hasField(WatchExtensions.SESSION_BOUND_FIELD);
+            coalescer.onCreated(watch, envelope);
         } else {
             requestCancel(envelope.getWatchId());
         }

@@ -52,6 +52,7 @@ import java.util.concurrent.TimeUnit;
  *       failures of connections, members or other clients, or else it is canceled.
  *   <li>A progress notification never covers an event that has not been sent.
  *   <li>Its permissions are checked on creation and again after the upstream connection is lost.
+ *   <li>It ends with the session of an external user, whose watches are therefore never shared.
  *   <li>A slow client does not delay other clients.
  * </ul>
  *
@@ -283,8 +284,8 @@ public final class WatchCoalescer implements AutoCloseable {
     }
 
     /** Called when the member has created or recreated an upstream watch. */
-    void onCreated(UpstreamWatch watch, ResponseHeader header) {
-        long nextRevision = header.getRevision() + 1;
+    void onCreated(UpstreamWatch watch, WatchResponse response) {
+        long nextRevision = response.getHeader().getRevision() + 1;
         long startRevision = watch.nextRevision == 0 ? nextRevision : watch.nextRevision;
         watch.nextRevision = startRevision;
         watch.established = true;
@@ -293,7 +294,7 @@ public final class WatchCoalescer implements AutoCloseable {
                 firstWatcher == firstWatcher.stream.pendingCreate && startRevision > nextRevision;
         if (firstWatcher == firstWatcher.stream.pendingCreate) {
             firstWatcher.nextRevision = startRevision;
-            firstWatcher.stream.onCreated(header);
+            firstWatcher.stream.onCreated(response);
         }
         if (startsInFuture) {
             // A member sends no progress notifications on a stream that has a watch with a future
@@ -411,7 +412,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     private boolean hasSharedWatch(UpstreamWatch watch) {
         UpstreamWatch sharedWatch = sharedWatches.get(watch.key);
-        return sharedWatch != null && sharedWatch.established;
+        return sharedWatch != null && sharedWatch.established && !watch.sessionBound;
     }
 
     /**
@@ -441,6 +442,10 @@ public final class WatchCoalescer implements AutoCloseable {
      * lagging client's stream.
      */
     private void tryCoalesce(UpstreamWatch watch) {
+        if (watch.sessionBound) {
+            sharedWatches.remove(watch.key, watch);
+            return;
+        }
         UpstreamWatch sharedWatch = sharedWatches.get(watch.key);
         if (sharedWatch == watch || !watch.established) {
             return;

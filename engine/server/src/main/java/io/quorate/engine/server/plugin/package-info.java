@@ -1,5 +1,5 @@
 /**
- * Discovers, validates and calls storage, transport, discovery and audit plugins. {@link
- * PluginRegistry} loads each plugin directory into its own module layer.
+ * Discovers, validates and calls plugins of all kinds. {@link PluginRegistry} loads each plugin
+ * directory into its own module layer.
  */
 package io.quorate.engine.server.plugin;

@@ -1,9 +1,14 @@
 package io.quorate.engine.service.v3.concurrency;
 
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Status;
 
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Lets a gRPC call wait for a signal from other threads, and wakes it if the call is cancelled.
@@ -16,6 +21,13 @@ final class CancellableWait implements AutoCloseable {
     private final Context.CancellationListener cancellationListener =
             cancelled -> signals.release();
 
+    private @Nullable Deadline sessionEnd;
+
+    /** Thrown when the session of the call's external user has ended. */
+    static final class SessionEndedException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
     CancellableWait() {
         context.addListener(cancellationListener, Runnable::run);
     }
@@ -25,15 +37,31 @@ final class CancellableWait implements AutoCloseable {
         signals.release();
     }
 
+    /** Limits later waits to the caller's session. Only the waiting thread may call this. */
+    void limitToSession(Duration remaining) {
+        sessionEnd = Deadline.after(TimeUnit.NANOSECONDS.convert(remaining), TimeUnit.NANOSECONDS);
+    }
+
+    /** Throws {@link SessionEndedException} if the session has ended. */
+    void checkSession() {
+        if (sessionEnd != null && sessionEnd.isExpired()) throw new SessionEndedException();
+    }
+
     /**
      * Blocks until there has been a signal since the previous call.
      *
      * @throws io.grpc.StatusRuntimeException {@code CANCELLED} if the call is cancelled or the
      *     thread is interrupted
+     * @throws SessionEndedException if the session ends first
      */
     void await() {
         try {
-            signals.acquire();
+            if (sessionEnd == null) {
+                signals.acquire();
+            } else if (!signals.tryAcquire(
+                    sessionEnd.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
+                throw new SessionEndedException();
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Status.CANCELLED.withCause(e).asRuntimeException();

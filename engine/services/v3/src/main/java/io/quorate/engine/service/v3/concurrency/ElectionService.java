@@ -18,6 +18,7 @@ import io.quorate.api.proto.election.ResignResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.service.UnaryCalls;
@@ -234,6 +235,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 while (true) {
                     observeNextLeader();
                 }
+            } catch (CancellableWait.SessionEndedException e) {
+                observer.onError(AuthInterceptor.SESSION_ENDED.asRuntimeException());
             } catch (RuntimeException failure) {
                 Status status = LockQueue.toStatus(failure);
                 if (status.getCode() != Status.Code.CANCELLED) {
@@ -262,6 +265,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         private Leader sendCurrentLeader() {
             awaitReady();
             RangeResult result = lockQueue.readHead(prefix);
+            lockQueue.limitToSession(wakeup);
             if (result.kvs().isEmpty()) {
                 return new Leader(new byte[0], result.revision());
             }
@@ -345,6 +349,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
         private WatchMessage awaitNextMessage(WatchStream stream) {
             while (true) {
+                wakeup.checkSession();
                 WatchMessage message = stream.next();
                 if (message == null) {
                     wakeup.await();

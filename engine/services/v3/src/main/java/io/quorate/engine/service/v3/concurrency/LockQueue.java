@@ -270,6 +270,13 @@ public final class LockQueue {
         return headResult;
     }
 
+    /** Limits a wait to the session of the current caller, if that is an external user. */
+    void limitToSession(CancellableWait wakeup) {
+        authenticator
+                .remainingSession(authenticator.currentCaller())
+                .ifPresent(wakeup::limitToSession);
+    }
+
     private Result.Txn proposeTxn(Command.Txn txn) {
         RequestValidator.check(txn, maxTxnOps);
         RevisionPins.Pin pin = node.state().pinReadableRevisions();

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.state.auth.AuthState;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +30,14 @@ import java.util.function.Function;
  * time of use, because tokens expire and roles change during long-lived streams.
  */
 public final class AuthInterceptor implements ServerInterceptor {
+    /**
+     * Closes a stream at the end of an external user's session. On this code, etcd's clients log in
+     * again and resume their watches.
+     */
+    public static final Status SESSION_ENDED =
+            Status.UNAVAILABLE.withDescription(
+                    "etcdserver: the session has ended; authenticate again");
+
     private static final Context.Key<String> TOKEN_KEY = Context.key("token");
     private static final String BEARER_PREFIX = "Bearer ";
 
@@ -158,6 +168,18 @@ public final class AuthInterceptor implements ServerInterceptor {
                     .orElse(Caller.ANONYMOUS);
         }
         return node.authentication().resolveCaller(token).join();
+    }
+
+    /**
+     * Returns the time until the session of an external user ends; empty for any other caller. May
+     * block and fail like {@link #currentCaller}.
+     *
+     * @param caller the current caller
+     */
+    public Optional<Duration> remainingSession(Caller caller) {
+        return caller.isExternal()
+                ? Optional.of(node.authentication().remainingSession(token()).join())
+                : Optional.empty();
     }
 
     /** Returns the caller's token, for forwarding to another member; empty if there is none. */

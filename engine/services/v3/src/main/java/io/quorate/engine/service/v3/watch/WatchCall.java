@@ -1,8 +1,11 @@
 package io.quorate.engine.service.v3.watch;
 
+import com.google.protobuf.UnknownFieldSet;
+
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.proto.WatchCreateRequest;
@@ -12,6 +15,8 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuditContext;
+import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchHub;
@@ -21,6 +26,7 @@ import io.quorate.engine.state.watch.WatchStream;
 
 import org.jspecify.annotations.Nullable;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,10 +42,14 @@ import java.util.concurrent.ScheduledFuture;
  * ({@link SendBatch}).
  *
  * <p>As in etcd, a client that half-closes still receives events. The call ends when the client
- * cancels it, the connection closes or the server stops.
+ * cancels it, the connection closes, the server stops or the session of an external user ends.
  */
 final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private static final byte[] MIN_KEY = {0};
+    private static final UnknownFieldSet SESSION_BOUND =
+            UnknownFieldSet.newBuilder()
+                    .mergeVarintField(WatchExtensions.SESSION_BOUND_FIELD, 1)
+                    .build();
 
     private final WatchService service;
     private final ServerCall<WatchRequest, EncodedWatchResponse> call;
@@ -48,6 +58,9 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     /** The status with which to close the call; null while it is open. */
     private volatile @Nullable Status closeStatus;
+
+    /** Closes the call; null until an external user has created a watch. */
+    private volatile @Nullable ScheduledFuture<?> sessionTimer;
 
     private volatile boolean readsPaused;
     private volatile boolean progressDue;
@@ -98,7 +111,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     /**
      * Creates a watch. If the caller may not read the range, the watch is rejected in a response
-     * and the stream stays open.
+     * and the stream stays open. Clients never retry such a watch, so a temporary failure to
+     * authenticate closes the stream instead.
      */
     private void createWatch(WatchCreateRequest request) {
         WatchQuery query = toQuery(request);
@@ -106,18 +120,34 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         if (query.startRevision() >= 0) {
             try {
                 byte[] key = query.key().length == 0 ? MIN_KEY : query.key();
-                service.authenticator
-                        .authState()
-                        .requireRead(service.authenticator.currentCaller(), key, query.rangeEnd());
+                Caller caller = service.authenticator.currentCaller();
+                service.authenticator.authState().requireRead(caller, key, query.rangeEnd());
+                if (sessionTimer == null) {
+                    service.authenticator.remainingSession(caller).ifPresent(this::closeAfter);
+                }
             } catch (RuntimeException rejection) {
                 Status status = GrpcStatuses.status(rejection);
                 AuditContext.recordStreamRequest(request, status);
-                stream.reject(cancelReason(status));
+                switch (status.getCode()) {
+                    case UNAVAILABLE, RESOURCE_EXHAUSTED ->
+                            requestClose(
+                                    Status.UNAVAILABLE.withDescription(status.getDescription()));
+                    default -> stream.reject(cancelReason(status));
+                }
                 return;
             }
         }
         AuditContext.recordStreamRequest(request, Status.OK);
         stream.create(request.getWatchId(), query);
+    }
+
+    private void closeAfter(Duration remainingSession) {
+        ScheduledFuture<?> timer =
+                service.schedule(
+                        () -> requestClose(AuthInterceptor.SESSION_ENDED), remainingSession);
+        sessionTimer = timer;
+        // finish() may have run before the timer was assigned.
+        if (closeStatus != null) timer.cancel(false);
     }
 
     /** Formats a status as Go does, because clients match on the text. */
@@ -215,6 +245,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         if (progressTimer != null) {
             progressTimer.cancel(false);
         }
+        ScheduledFuture<?> timer = sessionTimer;
+        if (timer != null) timer.cancel(false);
         // If the client has already cancelled the call, this only updates the metrics.
         call.close(closeStatus, new Metadata());
     }
@@ -227,10 +259,10 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                     startProgressTimer();
                     idleByWatchId.put(created.watchId(), true);
                 }
-                sendControl(
-                        created.revision(),
-                        WatchResponse.newBuilder().setWatchId(created.watchId()).setCreated(true),
-                        startNanos);
+                WatchResponse.Builder fields =
+                        WatchResponse.newBuilder().setWatchId(created.watchId()).setCreated(true);
+                if (sessionTimer != null) fields.setUnknownFields(SESSION_BOUND);
+                sendControl(created.revision(), fields, startNanos);
             }
             case WatchMessage.Rejected(var revision, var reason) ->
                     sendControl(

@@ -133,6 +133,11 @@ public final class WatchService implements BindableService {
         return timer.scheduleAtFixedRate(tick, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
+    /** Schedules a task that does not block. */
+    ScheduledFuture<?> schedule(Runnable task, Duration delay) {
+        return timer.schedule(task, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
+    }
+
     /** Latency histograms of the watch send loop. */
     static final class SendMetrics {
         private static final double[] BUCKETS = Histogram.exponentialBuckets(0.001, 2, 14);
