@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /**
  * Limits the work of one validation: its evaluation steps, the errors that it collects while it
- * tries alternatives, and the characters that regular expressions read while they backtrack. The
+ * tries alternatives, and the characters that regular expressions and {@link UniqueItems} read. The
  * limits count operations rather than time, so a verdict does not depend on the load. Not
  * thread-safe.
  */
@@ -25,11 +25,11 @@ final class Budget extends ExecutionContext {
     private static final ScopedValue<Budget> CURRENT = ScopedValue.newInstance();
     private static final int STEPS_PER_TOKEN = 10;
     private static final int MAX_EVALUATION_DEPTH = 512;
-    private static final long BASE_REGEX_READS = 1_000_000;
-    private static final long REGEX_READS_PER_BYTE = 16;
+    private static final long BASE_READS = 1_000_000;
+    private static final long READS_PER_BYTE = 16;
 
     private long remainingErrors;
-    private long remainingRegexReads;
+    private long remainingReads;
 
     /** Thrown when a limit is reached. The validator passes on its superclass without logging. */
     static final class ExhaustedException extends SchemaException {
@@ -50,7 +50,7 @@ final class Budget extends ExecutionContext {
                         .maxEvaluationDepth(MAX_EVALUATION_DEPTH)
                         .build());
         this.remainingErrors = maxTokens;
-        this.remainingRegexReads = BASE_REGEX_READS + REGEX_READS_PER_BYTE * valueBytes;
+        this.remainingReads = BASE_READS + READS_PER_BYTE * valueBytes;
     }
 
     /** Returns the errors of a value, of which there is usually at most one. */
@@ -58,7 +58,7 @@ final class Budget extends ExecutionContext {
         List<Error> errors =
                 ScopedValue.where(CURRENT, this)
                         .call(() -> schema.validate(this, value, OutputFormat.DEFAULT));
-        if (remainingErrors < 0 || remainingRegexReads < 0) throw new ExhaustedException();
+        if (remainingErrors < 0 || remainingReads < 0) throw new ExhaustedException();
         return errors;
     }
 
@@ -66,6 +66,14 @@ final class Budget extends ExecutionContext {
     public void addError(Error error) {
         if (--remainingErrors < 0) throw new ExhaustedException();
         super.addError(error);
+    }
+
+    /** Charges characters to the validation that is running on this thread, if any. */
+    static void chargeReads(int count) {
+        if (!CURRENT.isBound()) return;
+        Budget budget = CURRENT.get();
+        budget.remainingReads -= count;
+        if (budget.remainingReads < 0) throw new ExhaustedException();
     }
 
     /** Compiles a pattern whose matches are charged to the validation that runs them. */
@@ -83,7 +91,7 @@ final class Budget extends ExecutionContext {
     private record MeteredText(String text, Budget budget) implements CharSequence {
         @Override
         public char charAt(int index) {
-            if (--budget.remainingRegexReads < 0) throw new ExhaustedException();
+            if (--budget.remainingReads < 0) throw new ExhaustedException();
             return text.charAt(index);
         }
 

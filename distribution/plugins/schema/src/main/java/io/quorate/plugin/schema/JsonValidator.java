@@ -8,6 +8,7 @@ import com.networknt.schema.SchemaException;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SchemaRegistryConfig;
 import com.networknt.schema.ValidationLimitExceededException;
+import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
 import com.networknt.schema.path.PathType;
 
@@ -35,6 +36,8 @@ import java.util.concurrent.Semaphore;
 final class JsonValidator {
     private static final String META_SCHEMAS = "https://json-schema.org/draft/2020-12/";
     private static final int MAX_DEPTH = 64;
+    private static final Dialect DIALECT =
+            Dialect.builder(Dialects.getDraft202012()).keyword(new UniqueItems()).build();
 
     /** Arithmetic on a number takes time and memory that depend on its digits and exponent. */
     private static final int MAX_NUMBER_DIGITS = 400;
@@ -108,7 +111,7 @@ final class JsonValidator {
                         .build();
         SchemaRegistry registry =
                 SchemaRegistry.withDialect(
-                        Dialects.getDraft202012(),
+                        DIALECT,
                         builder ->
                                 builder.schemaRegistryConfig(config)
                                         .schemaLoader(loader ->

@@ -149,6 +149,40 @@ class RulesTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+                    [100, 1.00e2]                             | false
+                    [0, -0.0]                                 | false
+                    [{'a': 1, 'b': [2]}, {'b': [2.0], 'a': 1}] | false
+                    [null, 'a', null]                         | false
+                    [1, 10, 0.1, -1, '1', [1], true, 't']     | true
+                    [[1, 2], [2, 1], [12], [[1], 2], [[1, 2]]] | true
+                    [['a', 'b'], ['ab'], {'a': 'b'}, [], {}]  | true
+                    [false, null, 0, '']                      | true
+                    {'a': 1, 'b': 1}                          | true
+                    """)
+    void uniqueItemsComparesValues(String value, boolean unique) throws Exception {
+        assertEquals(
+                unique ? "" : "$: must have only unique items in the array",
+                reason("{'uniqueItems': true}", value));
+        assertEquals("", reason("{'uniqueItems': false}", value));
+    }
+
+    /** Only the metered keyword can reach the limit, so this also shows that it is in use. */
+    @Test
+    void uniqueItemsIsLimited() throws Exception {
+        String value = "['" + "a".repeat(1 << 18) + "', 1]";
+        String repeated = "'allOf': [" + "{'uniqueItems': true},".repeat(30) + "true]";
+        String declared = "'$schema': 'https://json-schema.org/draft/2020-12/schema', ";
+        assertEquals("", reason("{'uniqueItems': true}", value));
+        assertEquals(TOO_COMPLEX, reason("{" + repeated + "}", value));
+        assertEquals(TOO_COMPLEX, reason("{" + declared + "'not': {" + repeated + "}}", value));
+    }
+
     @Test
     void externalReferencesAreNeverLoaded(@TempDir Path directory) throws IOException {
         try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
