@@ -576,12 +576,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
             raftEventSink.accept(new RaftEvent.Unreachable(to));
         }
 
-        /**
-         * An etcd leader that is only cut off needs the election timeout to stop renewing leases.
-         */
         @Override
         public void onPeerDown(long memberId) {
-            if (!gate.isLegacyPeer(memberId))
+            if (gate.toleratesEarlyElection(memberId))
                 raftEventSink.accept(new RaftEvent.PeerDown(memberId));
         }
 

@@ -76,9 +76,12 @@ public final class ProtocolGate {
                 || requiredProtocol(message) > legacyVersion;
     }
 
-    /** Returns whether a peer is known to run etcd or a build without version negotiation. */
-    public boolean isLegacyPeer(long memberId) {
-        return negotiator.isLegacyPeer(memberId);
+    /**
+     * Returns whether a leader may be replaced before the election timeout. etcd and earlier builds
+     * renew leases without a confirmation by a quorum, so they rely on that time (ADR 36).
+     */
+    public boolean toleratesEarlyElection(long leaderId) {
+        return !negotiator.predatesVersion3(leaderId);
     }
 
     /** Returns whether the receiver is known to discard a message. */

@@ -69,6 +69,14 @@ public final class ProtocolNegotiator {
         return request != null && request.version == Envelope.NO_VERSION;
     }
 
+    /** Returns whether a peer is known to run etcd or a build before protocol version 3. */
+    boolean predatesVersion3(long peerId) {
+        PeerRequest request = peerRequests.get(peerId);
+        return request != null
+                && (request.version == Envelope.NO_VERSION
+                        || request.version == ClusterProtocol.NEGOTIATED);
+    }
+
     boolean hasLegacyPeer() {
         return peerRequests.keySet().stream().anyMatch(this::isLegacyPeer);
     }

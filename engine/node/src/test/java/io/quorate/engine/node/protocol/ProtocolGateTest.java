@@ -65,6 +65,15 @@ final class ProtocolGateTest {
                 negotiator.nextVersion());
     }
 
+    @ParameterizedTest
+    @CsvSource({"-1,false", "2,false", "0,true", "3,true"})
+    void leaderOfAnEarlierBuildIsNotReplacedEarly(int request, boolean tolerates) {
+        startCluster(0);
+        receiveRequest(2, request);
+
+        assertEquals(tolerates, gate.toleratesEarlyElection(2));
+    }
+
     @Test
     void requestOfASilentMemberExpires() {
         startCluster(0);

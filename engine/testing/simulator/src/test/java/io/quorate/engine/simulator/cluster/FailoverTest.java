@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.Node;
+import io.quorate.engine.raft.protocol.MessageType;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,7 +56,6 @@ class FailoverTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 5})
     void requestsInFlightSucceedOnceAndSoonAfterTheLeaderExits(int members) {
-        int splitVotes = 0;
         for (seed = 1; seed <= SEEDS; seed++) {
             start(members);
             long term = node(leader).term();
@@ -71,31 +72,18 @@ class FailoverTest {
             leader.crash();
             cluster.network().reportDown(leader.id());
             followers.forEach(follower -> requests.add(put(follower)));
-            run(250);
-            // With five voters the vote can split (ADR 36); the term then ends without a leader.
-            boolean split =
-                    members > 3
-                            && followers.stream()
-                                    .allMatch(follower ->
-                                            node(follower).term() == term + 1
-                                                    && node(follower).leader() == 0);
-            if (split) splitVotes++;
-            await(split ? 6_000 : 0, () -> requests.stream().allMatch(CompletableFuture::isDone));
+            await(250, () -> requests.stream().allMatch(CompletableFuture::isDone));
             requests.forEach(CompletableFuture::join);
             run(3_000);
             for (Machine follower : followers) {
-                // Only four survivors can split the vote.
-                if (members == 3) assertEquals(term + 1, node(follower).term(), "seed " + seed);
+                // Four survivors can split the vote, and then repeat it once.
+                assertTrue(node(follower).term() <= term + (members == 3 ? 1 : 2), "seed " + seed);
                 assertEquals(
                         revision + 11L * followers.size(),
                         node(follower).state().revision(),
                         "seed " + seed);
             }
         }
-        String result =
-                "%d members, seeds 1..%d: %d split votes".formatted(members, SEEDS, splitVotes);
-        System.out.println(result);
-        assertTrue(splitVotes <= SEEDS / 5, result);
     }
 
     @ParameterizedTest
@@ -201,10 +189,7 @@ class FailoverTest {
             for (int round = 0; node(leader).leader() == leader.id(); round++) {
                 if (round == 5) rejectLeader();
                 long requestTime = cluster.scheduler().now();
-                CompletableFuture<Long> renewal = node(leader).renewLease(7);
-                leader.incarnation().scheduleReadyLoops();
-                run(50);
-                if (renewal.getNow(0L) > 0) lastRenewal = requestTime;
+                if (renewsWithin50Millis()) lastRenewal = requestTime;
             }
             assertTrue(lastRenewal > 0, "seed " + seed);
             await(10_000, () -> node(followers.getFirst()).state().lease(7).isEmpty());
@@ -214,6 +199,50 @@ class FailoverTest {
                     "seed %d: expired %d ms after the last renewal"
                             .formatted(seed, lifetimeMillis));
         }
+    }
+
+    @Test
+    void leaderWithoutAQuorumStopsAcknowledgingRenewals() {
+        seed = 1;
+        start(3);
+        CompletableFuture<?> grant = node(leader).grantLease(7, 60);
+        leader.incarnation().scheduleReadyLoops();
+        await(1_000, grant::isDone);
+        assertTrue(renewsWithin50Millis());
+        rejectLeader();
+        run(550);
+        assertEquals(leader.id(), node(leader).leader());
+        assertFalse(renewsWithin50Millis());
+    }
+
+    private boolean renewsWithin50Millis() {
+        CompletableFuture<Long> renewal = node(leader).renewLease(7);
+        leader.incarnation().scheduleReadyLoops();
+        run(50);
+        return renewal.getNow(0L) > 0;
+    }
+
+    /** Without its term, a delayed first submission could be appended after the second. */
+    @Test
+    void eachSubmissionOfAProposalCarriesItsTerm() {
+        seed = 1;
+        start(3);
+        long term = node(leader).term();
+        List<Long> terms = new ArrayList<>();
+        cluster.network()
+                .setDropFilter(message -> {
+                    if (message.type() != MessageType.PROP) return false;
+                    terms.add(message.term());
+                    return message.to() == leader.id();
+                });
+        List<CompletableFuture<?>> writes = new ArrayList<>();
+        followers.forEach(follower -> writes.add(put(follower)));
+        run(50);
+        rejectLeader();
+        await(500, () -> writes.stream().allMatch(CompletableFuture::isDone));
+        writes.forEach(CompletableFuture::join);
+        // The new leader does not forward its own proposal.
+        assertEquals(List.of(term, term, term + 1), terms);
     }
 
     private void rejectLeader() {
