@@ -8,6 +8,7 @@ import io.quorate.api.http.client.Request;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.admission.AdmissionGate;
+import io.quorate.engine.node.admission.EtcdMemberDetector;
 import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
@@ -149,8 +150,15 @@ public final class Node implements AutoCloseable {
                         listener,
                         runtime,
                         this::halt);
+        var etcdMembers =
+                new EtcdMemberDetector(
+                        memberId(),
+                        state(),
+                        components.peerClient,
+                        task -> runtime.workers().execute("etcd-member-probe", task));
         this.admission =
-                new AdmissionGate(state(), this::readBarrier, components.proposer::propose);
+                new AdmissionGate(
+                        state(), etcdMembers, this::readBarrier, components.proposer::propose);
         NodeGauges.register(registry, this);
         components.metrics.reloadStateGauges(memberId(), state());
         this.tickHandle = runtime.ticker().start(config.tick(), this::tick);
@@ -167,6 +175,7 @@ public final class Node implements AutoCloseable {
         components.publisher.tick();
         components.negotiator.tick();
         components.versionMonitor.tick();
+        admission.tick();
         components.diskMonitor.tick();
         components.shutdown.tick();
     }

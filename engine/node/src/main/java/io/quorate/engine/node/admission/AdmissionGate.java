@@ -7,6 +7,7 @@ import io.quorate.engine.state.auth.CommandAuthorizer;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.admission.AdmissionRequest;
 import io.quorate.spi.admission.AdmissionRequest.Keyspace;
@@ -15,8 +16,8 @@ import io.quorate.spi.admission.Write;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
@@ -29,20 +30,20 @@ import java.util.function.Supplier;
  * state, which may be stale, so it is repeated after a read barrier before any request is refused.
  */
 public final class AdmissionGate {
-    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
-
     private final StateMachine state;
+    private final EtcdMemberDetector etcdMembers;
     private final Supplier<CompletableFuture<Void>> readBarrier;
     private final BiFunction<Command, Caller, CompletableFuture<Result>> proposer;
-    private final AtomicBoolean warnedOfMixedCluster = new AtomicBoolean();
     private volatile @Nullable AdmissionChain chain;
 
     /** Creates a gate that passes on every command until it is {@linkplain #enable enabled}. */
     public AdmissionGate(
             StateMachine state,
+            EtcdMemberDetector etcdMembers,
             Supplier<CompletableFuture<Void>> readBarrier,
             BiFunction<Command, Caller, CompletableFuture<Result>> proposer) {
         this.state = state;
+        this.etcdMembers = etcdMembers;
         this.readBarrier = readBarrier;
         this.proposer = proposer;
     }
@@ -52,9 +53,15 @@ public final class AdmissionGate {
         chain = plugins;
     }
 
+    /** Called at each Raft tick. */
+    public void tick() {
+        if (chain != null) etcdMembers.tick();
+    }
+
     /**
      * Proposes a command if the plugins accept it. The future fails with ADMISSION_DENIED or
-     * ADMISSION_FAILED if they do not, and otherwise completes as for {@code Node.propose}.
+     * ADMISSION_FAILED if they do not or if a member runs etcd, and otherwise completes as for
+     * {@code Node.propose}.
      *
      * @param user the user to report to plugins. It differs from the caller's if an API has
      *     authorized its own user and proposes as root
@@ -69,8 +76,8 @@ public final class AdmissionGate {
         }
         List<Write> writes = Writes.of(command);
         if (writes.isEmpty()) return proposer.apply(command, caller);
-        warnIfMixedCluster();
         return authorize(command, caller)
+                .thenRun(this::requireNoEtcdMember)
                 .thenCompose(_ ->
                         plugins.review(request(command, caller, user, writes))
                                 .exceptionallyCompose(refusal -> refuse(command, caller, refusal)))
@@ -113,12 +120,12 @@ public final class AdmissionGate {
         if (auth.enabled()) new CommandAuthorizer(auth, caller, state::leaseKeys).require(command);
     }
 
-    private void warnIfMixedCluster() {
-        if (state.protocol().isEtcdCompatible() && !warnedOfMixedCluster.getAndSet(true)) {
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "the cluster is in etcd compatibility mode; writes that other members receive"
-                            + " may bypass the admission plugins");
+    private void requireNoEtcdMember() {
+        OptionalLong etcdMember = etcdMembers.findEtcdMember();
+        if (etcdMember.isPresent()) {
+            throw EtcdError.ADMISSION_FAILED.exception(
+                    "member %x runs etcd, which would accept any write; replace that member, or restart this one without --admission-plugin"
+                            .formatted(etcdMember.getAsLong()));
         }
     }
 }

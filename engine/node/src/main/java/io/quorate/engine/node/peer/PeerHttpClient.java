@@ -89,6 +89,10 @@ public final class PeerHttpClient implements AutoCloseable {
      * @throws IOException if there is no response, or the URL is invalid
      */
     public byte[] send(String url, Request request) throws IOException {
+        return exchange(url, request).body();
+    }
+
+    private Response exchange(String url, Request request) throws IOException {
         MemberUrl origin;
         try {
             origin = MemberUrl.parse(url);
@@ -99,7 +103,7 @@ public final class PeerHttpClient implements AutoCloseable {
         if (response.status() != 200) {
             throw new HttpStatusException(response.status(), response.text().strip());
         }
-        return response.body();
+        return response;
     }
 
     /**
@@ -110,6 +114,11 @@ public final class PeerHttpClient implements AutoCloseable {
      * @throws IOException if no URL responds
      */
     public byte[] send(Member member, Request request) throws IOException {
+        return exchange(member, request).body();
+    }
+
+    /** Sends a request like {@link #send(Member, Request)}, and returns the whole response. */
+    public Response exchange(Member member, Request request) throws IOException {
         List<String> urls = new ArrayList<>(member.peerUrls());
         String preferredUrl = preferredUrls.get(member.id());
         if (urls.remove(preferredUrl)) urls.addFirst(preferredUrl);
@@ -117,7 +126,7 @@ public final class PeerHttpClient implements AutoCloseable {
         for (int i = 0; i < urls.size() && !Thread.currentThread().isInterrupted(); i++) {
             if (i > 0) preferredUrls.put(member.id(), urls.get(i));
             try {
-                return send(urls.get(i), request);
+                return exchange(urls.get(i), request);
             } catch (HttpStatusException e) {
                 throw e;
             } catch (IOException e) {

@@ -218,6 +218,8 @@ class AdmissionGateTest {
         var gate =
                 new AdmissionGate(
                         node.state(),
+                        new EtcdMemberDetector(
+                                node.memberId(), node.state(), _ -> false, Runnable::run),
                         () -> {
                             catchUp.complete(null);
                             return CompletableFuture.allOf(caughtUp);
