@@ -86,6 +86,28 @@ class DistributionDefaultsTest {
     }
 
     @Test
+    void emptyFlagsTurnOffDefaultPluginsWithTheirSettingsAndListener() throws Exception {
+        writeDistributionConfig(
+                "--listen-extension-urls=http://localhost:2390",
+                "--service-plugin=notes",
+                "--service-setting=notes.a=1",
+                "--admission-plugin=protect",
+                "--admission-setting=protect.a=1",
+                "--authentication-plugin=ldap",
+                "--authentication-setting=ldap.a=1");
+        assertEquals(1, buildConfig().http().extensions().services().listenUrls().size());
+
+        ServerConfig config =
+                buildConfig(
+                        "--service-plugin=",
+                        "--admission-plugin=",
+                        "--authentication-plugin=",
+                        "--transport=rafthttp");
+        assertEquals(List.of(), config.http().extensions().services().listenUrls());
+        assertEquals(List.of(), config.policies().admission().plugins());
+    }
+
+    @Test
     void userDiscoveryMethodOverridesDefault() throws Exception {
         writeDistributionConfig("--discovery-endpoints=http://a:1", "--discovery-token=t");
         assertEquals("token", buildConfig().bootstrap().discovery());

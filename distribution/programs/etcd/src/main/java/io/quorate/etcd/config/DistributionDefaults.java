@@ -23,11 +23,13 @@ import java.util.Set;
  * configuration.
  *
  * <p>A default is skipped if the user sets the same flag or makes a conflicting choice: a plugin
- * other than the one that the setting belongs to, or another discovery method.
+ * other than the one that the setting belongs to, no service plugin for the extension listener, or
+ * another discovery method.
  */
 public final class DistributionDefaults {
     private static final Set<String> FLAGS_THAT_CANNOT_HAVE_DEFAULT =
             Set.of("config-file", "version");
+    private static final String EXTENSION_URLS_FLAG = "listen-extension-urls";
 
     private DistributionDefaults() {}
 
@@ -66,6 +68,7 @@ public final class DistributionDefaults {
         Set<String> overriddenFlags = new HashSet<>(values.explicitFlagNames());
         overriddenFlags.addAll(values.defaultOverrides().keySet());
         overriddenFlags.addAll(DiscoverySelection.conflictingFlags(values));
+        if (!hasServicePlugin(distribution, values)) overriddenFlags.add(EXTENSION_URLS_FLAG);
         for (Default entry : distribution.defaults()) {
             if (!isPluginSetting(entry) && !overriddenFlags.contains(entry.flag())) {
                 applyDefault(entry, values, log);
@@ -77,6 +80,12 @@ public final class DistributionDefaults {
                 applyDefault(entry, values, log);
             }
         }
+    }
+
+    private static boolean hasServicePlugin(DistributionConfig distribution, ParsedFlags values) {
+        return values.isSet("service-plugin")
+                ? !values.list("service-plugin").isEmpty()
+                : !distribution.value("service-plugin").orElse("").isEmpty();
     }
 
     private static boolean isPluginSetting(Default entry) {

@@ -203,8 +203,16 @@ public final class Cluster {
         return result.stdout().strip();
     }
 
-    /** Waits until all running members agree on a leader, and returns it. */
-    public Member awaitLeader() {
+    /**
+     * Waits until all running members agree on a leader, and returns it.
+     *
+     * @param credentials the flags that etcdctl needs while auth is enabled
+     */
+    public Member awaitLeader(String... credentials) {
+        List<String> command =
+                new ArrayList<>(
+                        List.of("endpoint", "status", "-w", "json", "--command-timeout=2s"));
+        command.addAll(List.of(credentials));
         List<Member> agreedLeader = new ArrayList<>();
         await(() -> {
             agreedLeader.clear();
@@ -212,9 +220,7 @@ public final class Cluster {
             Map<String, String> leaderIdsByMemberId = new TreeMap<>();
             for (Member member : members.values()) {
                 if (!member.isAlive()) continue;
-                Exec.Result status =
-                        etcdctlAt(
-                                member, "endpoint", "status", "-w", "json", "--command-timeout=2s");
+                Exec.Result status = etcdctlAt(member, command.toArray(String[]::new));
                 Matcher id = MEMBER_ID.matcher(status.stdout());
                 Matcher leader = LEADER.matcher(status.stdout());
                 if (!id.find()) continue;

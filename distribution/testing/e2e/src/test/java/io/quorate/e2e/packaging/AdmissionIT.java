@@ -156,7 +156,7 @@ class AdmissionIT {
     @Test
     @Order(1)
     void grpcClientGetsTheReasonWithoutRetrying() {
-        Exec.Result result = etcdctl("put /services/web " + INVALID);
+        Exec.Result result = etcdctl("put /config/web " + INVALID);
         String error =
                 guide.lines()
                         .map(String::strip)
@@ -166,25 +166,25 @@ class AdmissionIT {
         assertFails(error, result);
         assertEquals(1, member.metric("quorate_admission_reviews_total", "rejected"));
         awaitAuditRecord("KV/Put", "INVALID_ARGUMENT", "minimum value of 1");
-        assertEquals("", etcdctl("get /services/web").stdout());
-        assertSucceeds(etcdctl("put /services/web " + VALID));
-        assertSucceeds(etcdctl("put /services/web --ignore-value"));
+        assertEquals("", etcdctl("get /config/web").stdout());
+        assertSucceeds(etcdctl("put /config/web " + VALID));
+        assertSucceeds(etcdctl("put /config/web --ignore-value"));
     }
 
     @Test
     void gatewayAndConsoleReviewTheBranchThatIsNotTaken() {
-        assertDenied(400, "POST", "/v3/kv/put", put("/services/a", INVALID));
+        assertDenied(400, "POST", "/v3/kv/put", put("/config/a", INVALID));
         String txn = "{\"success\":[{\"request_txn\":{\"failure\":[{\"request_put\":%s}]}}]}";
         for (String path : List.of("/v3/kv/txn", "/console/v3/kv/txn")) {
-            assertDenied(400, "POST", path, txn.formatted(put("/services/a", INVALID)));
-            send(200, "POST", path, txn.formatted(put("/services/a", VALID)));
+            assertDenied(400, "POST", path, txn.formatted(put("/config/a", INVALID)));
+            send(200, "POST", path, txn.formatted(put("/config/a", VALID)));
         }
     }
 
     @Test
     void locksAndElectionsAreReviewed() {
         String campaign = "{\"name\":\"%s\",\"value\":\"%s\"}";
-        String name = base64("/services/election");
+        String name = base64("/config/election");
         assertDenied(500, "POST", "/v3/lock/lock", campaign.formatted(name, ""));
         assertDenied(
                 500, "POST", "/v3/election/campaign", campaign.formatted(name, base64(INVALID)));
@@ -200,19 +200,19 @@ class AdmissionIT {
 
     @Test
     void v2WritesAreReviewed() {
-        assertDenied(422, "PUT", "/v2/keys/services/a", "value=" + INVALID);
-        assertDenied(422, "PUT", "/v2/keys/%73ervices/a", "value=" + INVALID);
-        assertDenied(422, "POST", "/v2/keys/services", "value=" + INVALID);
+        assertDenied(422, "PUT", "/v2/keys/config/a", "value=" + INVALID);
+        assertDenied(422, "PUT", "/v2/keys/%63onfig/a", "value=" + INVALID);
+        assertDenied(422, "POST", "/v2/keys/config", "value=" + INVALID);
         awaitAuditRecord("POST /v2/keys", "422", "minimum value of 1");
-        send(201, "PUT", "/v2/keys/services/a", "value=" + VALID);
-        assertDenied(422, "PUT", "/v2/keys/services/a?prevExist=true", "value=" + INVALID);
-        send(200, "PUT", "/v2/keys/services/a", "refresh=true&ttl=60");
-        send(200, "DELETE", "/v2/keys/services?recursive=true", "");
+        send(201, "PUT", "/v2/keys/config/a", "value=" + VALID);
+        assertDenied(422, "PUT", "/v2/keys/config/a?prevExist=true", "value=" + INVALID);
+        send(200, "PUT", "/v2/keys/config/a", "refresh=true&ttl=60");
+        send(200, "DELETE", "/v2/keys/config?recursive=true", "");
     }
 
     @Test
     void concurrentTokenHeavyValuesDoNotExhaustTheHeap() {
-        String body = put("/services/a", "[" + "{},".repeat(20_000) + "{}]");
+        String body = put("/config/a", "[" + "{},".repeat(20_000) + "{}]");
         Stream.generate(() ->
                         HTTP.sendAsync(
                                 request("POST", "/v3/kv/put", body),
@@ -227,7 +227,7 @@ class AdmissionIT {
 
     @Test
     void noSpaceRunbookWorks() {
-        assertSucceeds(etcdctl("put /services/old " + VALID));
+        assertSucceeds(etcdctl("put /config/old " + VALID));
         String status = send(200, "POST", "/v3/maintenance/status", "{}");
         String id = status.split("\"member_id\":")[1].split(",")[0];
         send(
@@ -235,14 +235,14 @@ class AdmissionIT {
                 "POST",
                 "/v3/maintenance/alarm",
                 "{\"action\":\"ACTIVATE\",\"alarm\":\"NOSPACE\",\"memberID\":" + id + "}");
-        assertFails("database space exceeded", etcdctl("put /services/new " + VALID));
+        assertFails("database space exceeded", etcdctl("put /config/new " + VALID));
         for (String step :
                 List.of(
-                        "del /services/old",
+                        "del /config/old",
                         "compaction 2",
                         "defrag",
                         "alarm disarm",
-                        "put /services/new " + VALID)) {
+                        "put /config/new " + VALID)) {
             assertSucceeds(etcdctl(step));
         }
     }
@@ -274,10 +274,10 @@ class AdmissionIT {
             assertSucceeds(etcdctl(step));
         }
         double reviews = member.metric("quorate_admission_reviews_total");
-        assertFails("permission denied", etcdctl("--user=alice:pw put /services/a " + INVALID));
-        assertFails("permission denied", etcdctl("--user=alice:pw put /services/a " + VALID));
+        assertFails("permission denied", etcdctl("--user=alice:pw put /config/a " + INVALID));
+        assertFails("permission denied", etcdctl("--user=alice:pw put /config/a " + VALID));
         assertEquals(reviews, member.metric("quorate_admission_reviews_total"));
-        assertFails(DENIED, etcdctl("--user=root:pw put /services/a " + INVALID));
+        assertFails(DENIED, etcdctl("--user=root:pw put /config/a " + INVALID));
         awaitAuditRecord("\"user\":\"root\"", DENIED);
     }
 }

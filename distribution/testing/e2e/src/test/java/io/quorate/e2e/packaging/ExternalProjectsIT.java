@@ -45,7 +45,7 @@ class ExternalProjectsIT {
 
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final String JETCD = dependency("io.etcd", "jetcd-core", "0.8.7", "compile");
-    private static final Pattern GUIDE_FILE =
+    static final Pattern GUIDE_FILE =
             Pattern.compile(
                     "^`([\\w./-]+)`:\n\n```\\w+\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL);
     private static final String POM =
