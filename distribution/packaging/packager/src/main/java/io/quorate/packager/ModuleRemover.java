@@ -43,8 +43,9 @@ final class ModuleRemover {
         Map<String, Path> jarsByRef = new HashMap<>();
         Map<String, String> refsByModule = new TreeMap<>();
         Map<String, Path> jarsByName = new HashMap<>();
-        for (Path jar : FileTrees.findJars(libDirectory))
+        for (Path jar : FileTrees.findJars(libDirectory)) {
             jarsByName.put(jar.getFileName().toString(), jar);
+        }
         for (SbomComponent component : sbom.components()) {
             Path jar = jarsByName.get(component.jarName());
             if (jar == null) continue;

@@ -578,8 +578,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
         @Override
         public void onPeerDown(long memberId) {
-            if (gate.toleratesEarlyElection(memberId))
+            if (gate.toleratesEarlyElection(memberId)) {
                 raftEventSink.accept(new RaftEvent.PeerDown(memberId));
+            }
         }
 
         @Override

@@ -339,8 +339,9 @@ final class RandomGroup {
     }
 
     private static void reportLeaderDown(Member member) {
-        if (member.node.reportDown(member.node.raft.leader).isPresent())
+        if (member.node.reportDown(member.node.raft.leader).isPresent()) {
             member.node.campaignEarly();
+        }
     }
 
     private void deliverRandomMessage() {
@@ -559,7 +560,9 @@ final class RandomGroup {
     private void compact(Member member) {
         long compactIndex = member.appliedIndex() - random.nextInt(5);
         if (compactIndex < member.disk.firstIndex()
-                || compactIndex > member.node.status().applied()) return;
+                || compactIndex > member.node.status().applied()) {
+            return;
+        }
         recordEvent("compact " + member.id + " to " + compactIndex);
         var conf = member.confByAppliedIndex.floorEntry(compactIndex).getValue();
         member.disk.createSnapshot(compactIndex, conf, new byte[0]);

@@ -176,8 +176,9 @@ public final class Slapd implements AutoCloseable {
                 new StringBuilder(
                         "dn: cn=%1$s,%2$s\nobjectClass: groupOfNames\ncn: %1$s\n"
                                 .formatted(name, GROUPS));
-        for (String rdn : memberRdns)
+        for (String rdn : memberRdns) {
             entry.append("member: %s,ou=people,%s\n".formatted(rdn, SUFFIX));
+        }
         return entry.append('\n').toString();
     }
 

@@ -68,8 +68,9 @@ public final class RegistryResource {
     @DELETE
     @Path("{id}")
     public void deregister(@PathParam("service") String service, @PathParam("id") String id) {
-        if (!registry.deregister(store, service, id))
+        if (!registry.deregister(store, service, id)) {
             throw new StoreException(
                     StoreException.Code.NOT_FOUND, "the instance is not registered");
+        }
     }
 }

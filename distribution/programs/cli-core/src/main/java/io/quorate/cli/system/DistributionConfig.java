@@ -38,7 +38,9 @@ public record DistributionConfig(List<String> labels, List<Default> defaults) {
      */
     public static DistributionConfig load(Optional<Path> installationDirectory) throws IOException {
         if (installationDirectory.isEmpty()
-                || Files.notExists(installationDirectory.get().resolve(FILE))) return EMPTY;
+                || Files.notExists(installationDirectory.get().resolve(FILE))) {
+            return EMPTY;
+        }
         List<String> labels = new ArrayList<>();
         List<Default> defaults = new ArrayList<>();
         Path file = installationDirectory.get().resolve(FILE);

@@ -59,8 +59,9 @@ final class ServiceFlags {
     static ServicePluginConfig parse(ParsedFlags values) {
         Map<String, Map<String, String>> settings = values.settings("service-setting");
         Map<String, Map<String, String>> plugins = new HashMap<>();
-        for (String name : values.list("service-plugin"))
+        for (String name : values.list("service-plugin")) {
             plugins.put(name, settings.getOrDefault(name, Map.of()));
+        }
         for (String name : settings.keySet()) {
             if (!plugins.containsKey(name)) {
                 throw new ConfigException(

@@ -80,8 +80,9 @@ class ExternalProjectsIT {
         Matcher file =
                 GUIDE_FILE.matcher(
                         Files.readString(SOURCES.resolve("docs/extending/admission-plugin.md")));
-        while (file.find())
+        while (file.find()) {
             write("protect/" + file.group(1), file.group(2).replace("6.1.3", OLDEST_JUNIT));
+        }
         String modules =
                 "<module>embedded-first</module><module>jetcd-first</module><module>protect</module>";
         write(
@@ -147,8 +148,9 @@ class ExternalProjectsIT {
 
     private static Set<String> applicationLibraries(String project) throws IOException {
         Set<String> names = new TreeSet<>();
-        for (Path jar : jars(project, "ServiceRegistryTest"))
+        for (Path jar : jars(project, "ServiceRegistryTest")) {
             names.add(jar.getFileName().toString());
+        }
         names.removeIf(name -> name.matches("(junit|jspecify|quorate-distribution-embedded)-.*"));
         return names;
     }
@@ -191,8 +193,9 @@ class ExternalProjectsIT {
     @Test
     void everyTckLinksAgainstTheOldestJUnit() throws Exception {
         List<URL> urls = new ArrayList<>();
-        for (Path jar : jars("protect", "com.example.protect.ProtectTest"))
+        for (Path jar : jars("protect", "com.example.protect.ProtectTest")) {
             urls.add(jar.toUri().toURL());
+        }
         assertTrue(urls.toString().contains("junit-jupiter-api-" + OLDEST_JUNIT), urls::toString);
         try (var junit =
                         new URLClassLoader(

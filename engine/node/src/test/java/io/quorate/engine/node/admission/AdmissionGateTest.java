@@ -56,8 +56,9 @@ class AdmissionGateTest {
     private void enable(Duration timeout, AdmissionController... controllers) {
         if (chain != null) chain.close();
         var byName = new LinkedHashMap<String, AdmissionController>();
-        for (AdmissionController controller : controllers)
+        for (AdmissionController controller : controllers) {
             byName.put("p" + byName.size(), controller);
+        }
         chain = new AdmissionChain(byName, timeout, metrics);
         node.admission().enable(chain);
     }

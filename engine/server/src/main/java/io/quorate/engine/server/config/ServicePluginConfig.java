@@ -30,11 +30,12 @@ public record ServicePluginConfig(
                     "--service-plugin and --listen-extension-urls must be used together; set both or neither");
         }
         for (MemberUrl url : listenUrls) {
-            if (url.isUnixSocket())
+            if (url.isUnixSocket()) {
                 throw new ConfigException(
                         "--listen-extension-urls does not support "
                                 + url
                                 + "; use an http or https URL");
+            }
         }
         ServerConfig.Addresses.requireBindable(listenUrls);
         if (!timeout.isPositive() || timeout.compareTo(MAX_TIMEOUT) > 0) {

@@ -79,8 +79,9 @@ public final class InMemoryCluster {
     private record Watcher(Call call, String prefix, long startRevision, WatchListener listener) {
         void offer(WatchEvent event) {
             if (event.entry().key().startsWith(prefix)
-                    && event.entry().modRevision() >= startRevision)
+                    && event.entry().modRevision() >= startRevision) {
                 listener.onEvents(List.of(event));
+            }
         }
     }
 
@@ -112,11 +113,13 @@ public final class InMemoryCluster {
 
         private <T> T run(Supplier<T> operation) {
             operations.incrementAndGet();
-            if (closed)
+            if (closed) {
                 throw new StoreException(StoreException.Code.CANCELLED, "the call has ended");
-            if (!permitted)
+            }
+            if (!permitted) {
                 throw new StoreException(
                         StoreException.Code.PERMISSION_DENIED, "etcdserver: permission denied");
+            }
             synchronized (InMemoryCluster.this) {
                 return operation.get();
             }
@@ -134,10 +137,12 @@ public final class InMemoryCluster {
 
         @Override
         public Page list(String prefix, String after, int limit) {
-            if (limit < 1 || limit > MAX_PAGE_KEYS)
+            if (limit < 1 || limit > MAX_PAGE_KEYS) {
                 throw new IllegalArgumentException("limit must be 1 to " + MAX_PAGE_KEYS);
-            if (!after.isEmpty() && !after.startsWith(prefix))
+            }
+            if (!after.isEmpty() && !after.startsWith(prefix)) {
                 throw new IllegalArgumentException("after must start with the prefix");
+            }
             return run(() -> {
                 List<KeyValue> matches =
                         keys.tailMap(after, false).values().stream()
@@ -151,13 +156,15 @@ public final class InMemoryCluster {
         @Override
         public long put(String key, byte[] value, long lease) {
             return run(() -> {
-                if (key.isEmpty())
+                if (key.isEmpty()) {
                     throw new StoreException(
                             StoreException.Code.INVALID_ARGUMENT,
                             "etcdserver: key is not provided");
-                if (lease != NO_LEASE && !ttlByLease.containsKey(lease))
+                }
+                if (lease != NO_LEASE && !ttlByLease.containsKey(lease)) {
                     throw new StoreException(
                             StoreException.Code.NOT_FOUND, "etcdserver: requested lease not found");
+                }
                 KeyValue entry = new KeyValue(key, value.clone(), ++revision, lease);
                 keys.put(key, entry);
                 publish(new WatchEvent(false, entry));

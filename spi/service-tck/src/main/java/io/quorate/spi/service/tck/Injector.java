@@ -16,8 +16,9 @@ final class Injector {
     private Injector() {}
 
     static <T> T create(Class<T> type, Store store, List<Object> dependencies) {
-        if (!Modifier.isPublic(type.getModifiers()))
+        if (!Modifier.isPublic(type.getModifiers())) {
             throw new AssertionError(type.getName() + " must be public");
+        }
         Constructor<?> constructor = constructor(type);
         Object[] arguments =
                 Arrays.stream(constructor.getParameterTypes())
@@ -49,10 +50,11 @@ final class Injector {
                                 .filter(candidate -> candidate.getParameterCount() == 0)
                                 .toList()
                         : annotated;
-        if (candidates.size() != 1)
+        if (candidates.size() != 1) {
             throw new AssertionError(
                     type.getName()
                             + " needs one public constructor that has @Inject or no parameters");
+        }
         return candidates.getFirst();
     }
 

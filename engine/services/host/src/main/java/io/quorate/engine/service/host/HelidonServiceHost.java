@@ -71,9 +71,10 @@ public final class HelidonServiceHost implements ServiceHost {
         dependencies.put(runner, services.dependencies());
         PluginApplication application = new PluginApplication(runner, services);
         for (Class<?> type : services.grpcServices()) {
-            if (!BindableService.class.isAssignableFrom(type))
+            if (!BindableService.class.isAssignableFrom(type)) {
                 throw new IllegalStateException(
                         type.getName() + " is not an io.grpc.BindableService");
+            }
             grpcServices.add(
                     runner, () -> ((BindableService) application.instantiate(type)).bindService());
         }
@@ -90,9 +91,10 @@ public final class HelidonServiceHost implements ServiceHost {
         for (MemberUrl url : env.urls()) {
             WebServer server = configure(url, env, member).build();
             servers.add(server);
-            if (!server.start().isRunning())
+            if (!server.start().isRunning()) {
                 throw new ConfigException(
                         "cannot listen on " + url + "; check --listen-extension-urls");
+            }
             LOG.log(
                     System.Logger.Level.INFO,
                     "serving service plugins",
@@ -139,8 +141,9 @@ public final class HelidonServiceHost implements ServiceHost {
                                 grpcServices.routing(
                                         member,
                                         new OriginPolicy(origins.cors(), origins.hostNames())));
-        if (env.reusePort())
+        if (env.reusePort()) {
             builder.putListenerSocketOption(StandardSocketOptions.SO_REUSEPORT, true);
+        }
         // The context applies the client port's protocols, certificate checks and reloading.
         if (url.isSecure()) builder.tls(Tls.builder().sslContext(env.tls().orElseThrow()).build());
         return builder;

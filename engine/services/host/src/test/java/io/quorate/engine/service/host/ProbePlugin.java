@@ -197,8 +197,9 @@ public final class ProbePlugin implements ServiceProvider {
                     new WatchListener() {
                         @Override
                         public void onEvents(List<WatchEvent> events) {
-                            for (WatchEvent event : events)
+                            for (WatchEvent event : events) {
                                 responses.onNext(run(store, text(event.entry().value())));
+                            }
                         }
 
                         @Override

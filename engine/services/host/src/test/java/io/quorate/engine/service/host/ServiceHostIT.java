@@ -116,7 +116,7 @@ class ServiceHostIT {
                             .build());
         }
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
-        for (String user : users)
+        for (String user : users) {
             TOKENS.put(
                     user,
                     auth.authenticate(
@@ -125,6 +125,7 @@ class ServiceHostIT {
                                             .setPassword("secret")
                                             .build())
                             .getToken());
+        }
         TOKENS.put("forger", "forged.1");
         pool = server.node().memory().connections();
         idleBytes = pool.usedBytes();
@@ -187,8 +188,9 @@ class ServiceHostIT {
     void allMemoryIsReleased() {
         channels.forEach(ManagedChannel::shutdownNow);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (pool.usedBytes() > idleBytes + 8192 && System.nanoTime() < deadline)
+        while (pool.usedBytes() > idleBytes + 8192 && System.nanoTime() < deadline) {
             LockSupport.parkNanos(5_000_000);
+        }
         assertTrue(
                 pool.usedBytes() <= idleBytes + 8192,
                 pool.usedBytes() + " bytes are in use, not " + idleBytes);
@@ -205,9 +207,10 @@ class ServiceHostIT {
 
     private static Channel as(String user, Channel base) {
         Metadata headers = new Metadata();
-        if (TOKENS.containsKey(user))
+        if (TOKENS.containsKey(user)) {
             headers.put(
                     Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), TOKENS.get(user));
+        }
         return ClientInterceptors.intercept(
                 base, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
@@ -237,8 +240,9 @@ class ServiceHostIT {
                                     .toURL()
                                     .openConnection();
             connection.setRequestProperty("Connection", "close");
-            if (TOKENS.containsKey(user))
+            if (TOKENS.containsKey(user)) {
                 connection.setRequestProperty("Authorization", "Bearer " + TOKENS.get(user));
+            }
             connection.setDoOutput(true);
             connection.getOutputStream().write(command.getBytes(StandardCharsets.UTF_8));
             int code = connection.getResponseCode();
@@ -270,10 +274,11 @@ class ServiceHostIT {
         assertEquals("watching", bystander.next());
         for (String user : List.of("nobody", "forger")) {
             // Rejections before the request arrives must not end the connection (D9).
-            for (int i = 0; i < 60; i++)
+            for (int i = 0; i < 60; i++) {
                 assertFails(
                         Status.Code.UNAUTHENTICATED,
                         () -> grpc(user, "echo " + "x".repeat(100_000)));
+            }
             assertTrue(rest(user, "user").startsWith("401 "));
         }
         assertEquals(instances + 1, ProbePlugin.INSTANCES.get());
@@ -481,8 +486,9 @@ class ServiceHostIT {
         inParallel(
                 20,
                 index -> {
-                    for (int i = 0; i < 4; i++)
+                    for (int i = 0; i < 4; i++) {
                         assertEquals(payload, grpc("alice", "echo " + payload));
+                    }
                 });
     }
 
@@ -513,10 +519,11 @@ class ServiceHostIT {
                                 ProbePlugin.RUN,
                                 CallOptions.DEFAULT.withCompression("gzip"),
                                 "user"));
-        for (int i = 0; i < 5; i++)
+        for (int i = 0; i < 5; i++) {
             assertEquals(
                     "200 true",
                     rest("bob", "put bob/large/" + i + " echo " + "x".repeat(1_000_000)));
+        }
         assertFails(Status.Code.RESOURCE_EXHAUSTED, () -> grpc("bob", "list bob/large/ 5"));
         assertEquals(5, grpc("bob", "list bob/large/ 2").split(",").length);
     }
@@ -531,8 +538,9 @@ class ServiceHostIT {
         // The events exceed the response queue, so none may be lost to its limit.
         Iterator<String> watch = stream("alice", "watch alice/slow 0");
         assertEquals("watching", watch.next());
-        for (int i = 0; i < 7; i++)
+        for (int i = 0; i < 7; i++) {
             assertEquals("200 true", rest("alice", "put alice/slow echo " + "x".repeat(900_000)));
+        }
         for (int i = 0; i < 7; i++) assertEquals(900_000, watch.next().length());
     }
 

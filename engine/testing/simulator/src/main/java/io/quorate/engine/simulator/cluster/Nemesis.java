@@ -185,8 +185,9 @@ public final class Nemesis {
             }
             case FALSE_DOWN_REPORTS -> {
                 for (Machine observer : runningMachines) {
-                    if (random.nextInt(4) > 0)
+                    if (random.nextInt(4) > 0) {
                         cluster.network().reportDown(observer.id(), leader.id());
+                    }
                 }
             }
         }

@@ -141,8 +141,9 @@ public final class CallScope implements AutoCloseable {
                     "this Store belongs to another call; use the one that was injected for this call");
         }
         Charge requestCharge = member.memory().forCall();
-        if (!requestCharge.add(CALL_BYTES + 2L * request.getSerializedSize()))
+        if (!requestCharge.add(CALL_BYTES + 2L * request.getSerializedSize())) {
             throw Statuses.toException(Statuses.OVERLOADED);
+        }
         LocalCall<ReqT> call = new LocalCall<>(member.method(v3Method), attributes, responses);
         // Registered first, so that either this thread or close() sees the other's update.
         localCalls.add(call);

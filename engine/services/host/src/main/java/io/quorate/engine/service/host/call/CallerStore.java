@@ -50,8 +50,9 @@ final class CallerStore implements Store {
 
     @Override
     public String user() {
-        if (PluginRunner.isInOtherCall(this))
+        if (PluginRunner.isInOtherCall(this)) {
             throw new IllegalStateException("this Store belongs to another call");
+        }
         return scope.user();
     }
 
@@ -65,10 +66,12 @@ final class CallerStore implements Store {
 
     @Override
     public Page list(String prefix, String after, int limit) {
-        if (limit < 1 || limit > MAX_PAGE_KEYS)
+        if (limit < 1 || limit > MAX_PAGE_KEYS) {
             throw new IllegalArgumentException("limit must be 1 to " + MAX_PAGE_KEYS);
-        if (!after.isEmpty() && !after.startsWith(prefix))
+        }
+        if (!after.isEmpty() && !after.startsWith(prefix)) {
             throw new IllegalArgumentException("after must start with the prefix");
+        }
         ByteString start =
                 after.isEmpty() ? startOf(prefix) : ByteString.copyFromUtf8(after).concat(ZERO);
         return range(
@@ -168,8 +171,9 @@ final class CallerStore implements Store {
 
     @Override
     public Watch watch(String prefix, long startRevision, WatchListener listener) {
-        if (startRevision < 0)
+        if (startRevision < 0) {
             throw new IllegalArgumentException("startRevision must not be negative");
+        }
         var request =
                 WatchCreateRequest.newBuilder()
                         .setKey(startOf(prefix))

@@ -37,15 +37,17 @@ final class Results {
         try {
             int size = serialized.available();
             long maxBytes = 2L * member.maxMessageBytes();
-            if (size > maxBytes)
+            if (size > maxBytes) {
                 throw Statuses.tooLarge("the result", size, maxBytes).asRuntimeException();
+            }
             if (size > FREE_BYTES) reserve(charge, 2L * size);
             var buffer = new ByteArrayOutputStream(size);
             if (serialized instanceof Drainable drainable) drainable.drainTo(buffer);
             else serialized.transferTo(buffer);
             byte[] bytes = buffer.toByteArray();
-            if (size > FREE_BYTES)
+            if (size > FREE_BYTES) {
                 reserve(charge, 2 * ParsedSize.estimate(prototype.getDescriptorForType(), bytes));
+            }
             return (T) prototype.getParserForType().parseFrom(bytes);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -40,8 +40,9 @@ final class WatchDelivery {
                 call.status()
                         .thenAccept(status -> {
                             if (status.getCode() == Status.Code.CANCELLED) ended = true;
-                            if (!created.complete(status) && !ended)
+                            if (!created.complete(status) && !ended) {
                                 Thread.startVirtualThread(() -> onFailure(status));
+                            }
                         });
         Status status = Results.await(created);
         if (!status.isOk()) throw Statuses.toException(status);
@@ -97,8 +98,9 @@ final class WatchDelivery {
         if (reason.contains("code = PermissionDenied")) status = Status.PERMISSION_DENIED;
         else if (reason.contains("code = Unauthenticated")) status = Status.UNAUTHENTICATED;
         else if (reason.contains("code = InvalidArgument")) status = Status.INVALID_ARGUMENT;
-        else if (reason.contains(Statuses.message(Statuses.OVERLOADED)))
+        else if (reason.contains(Statuses.message(Statuses.OVERLOADED))) {
             status = Statuses.OVERLOADED;
+        }
         return status.withDescription(
                 prefix < 0 ? reason : reason.substring(prefix + REASON_PREFIX.length()));
     }

@@ -77,8 +77,9 @@ final class Http2Input implements Supplier<byte[]> {
         if (connection.isClosed()) throw new CloseConnectionException("the connection was aborted");
         byte[] header = fill(new byte[Http2Frames.HEADER_BYTES], 0);
         int length = Http2Frames.getInt(header, 0) >>> 8;
-        if (length > Http2Frames.DEFAULT_MAX_FRAME_BYTES)
+        if (length > Http2Frames.DEFAULT_MAX_FRAME_BYTES) {
             throw new CloseConnectionException("frame too large");
+        }
         return fill(Arrays.copyOf(header, header.length + length), header.length);
     }
 
@@ -102,14 +103,16 @@ final class Http2Input implements Supplier<byte[]> {
             headerBlock.checkFrameOrder(type, streamId);
             switch (type) {
                 case Http2Frames.DATA -> {
-                    if (receiveWindow.addAndGet(-length) < 0)
+                    if (receiveWindow.addAndGet(-length) < 0) {
                         throw new CloseConnectionException("window exceeded");
+                    }
                     GuardedStream stream = connection.stream(streamId);
                     if (stream == null || stream.isReset()) {
                         // Netty can send data after its own reset, for which Helidon ends the
                         // connection.
-                        if (length > 0)
+                        if (length > 0) {
                             output.accept(BufferData.create(Http2Frames.windowUpdate(0, length)));
+                        }
                         return false;
                     }
                     if ((flags & Http2Frames.FLAG_END_STREAM) != 0) stream.onRequestEnd();
@@ -163,8 +166,9 @@ final class Http2Input implements Supplier<byte[]> {
 
     /** Runs the task of the stream whose header block Helidon has just processed. */
     void startStream(Runnable task) {
-        if (connection.stream(lastHeadersStreamId) != null)
+        if (connection.stream(lastHeadersStreamId) != null) {
             throw new CloseConnectionException("stream ID reused");
+        }
         connection.startStream(lastHeadersStreamId, lastHeadersEndedStream, lastHeadersBytes, task);
     }
 

@@ -138,14 +138,17 @@ final class GrpcStream implements Http2SubProtocolSelector.SubProtocolHandler {
     }
 
     private Status admitMessage() {
-        if (prefix.get(0) != 0)
+        if (prefix.get(0) != 0) {
             return Status.UNIMPLEMENTED.withDescription("compression is not supported");
+        }
         long length = Integer.toUnsignedLong(prefix.getInt(1));
-        if (length > maxMessageBytes)
+        if (length > maxMessageBytes) {
             return Statuses.tooLarge("the request", length, maxMessageBytes);
+        }
         if (length > largestMessageBytes) {
-            if (!buffers().add(REQUEST_COPIES * (length - largestMessageBytes)))
+            if (!buffers().add(REQUEST_COPIES * (length - largestMessageBytes))) {
                 return Statuses.OVERLOADED;
+            }
             largestMessageBytes = (int) length;
         }
         missingBytes = (int) length;

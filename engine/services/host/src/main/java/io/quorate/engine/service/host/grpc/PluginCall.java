@@ -222,11 +222,12 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 scope.run(
                                 () -> {
                                     try (current) {
-                                        if (responsive)
+                                        if (responsive) {
                                             current.run(
                                                     cancelled
                                                             ? listener::onCancel
                                                             : listener::onComplete);
+                                        }
                                     }
                                 })
                         .join();
@@ -264,11 +265,13 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
         // The credentials of a long-lived stream can expire, and auth can be enabled meanwhile.
         Status admission = method.getType().clientSendsOneMessage() ? Status.OK : scope.admit();
-        if (admission.isOk() && !requestCharge.growTo(message.length + parsedBytes(message)))
+        if (admission.isOk() && !requestCharge.growTo(message.length + parsedBytes(message))) {
             admission = Statuses.OVERLOADED;
-        if (admission.isOk())
+        }
+        if (admission.isOk()) {
             return invoke(
                     () -> listener.onMessage(method.parseRequest(new SerializedMessage(message))));
+        }
         fail(admission);
         return true;
     }
@@ -305,8 +308,9 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 scope.run(
                                 () -> {
                                     Context current = context;
-                                    if (!cancelled)
+                                    if (!cancelled) {
                                         (current == null ? Context.ROOT : current).run(callback);
+                                    }
                                 })
                         .join();
         if (!status.isOk() && !isClosed()) fail(status);

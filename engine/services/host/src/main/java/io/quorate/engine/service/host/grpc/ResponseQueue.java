@@ -76,14 +76,17 @@ final class ResponseQueue {
     /** Enqueues a message. Returns OK, or the status with which the call must fail. */
     synchronized Status send(byte[] message) {
         if (status != null) return Status.OK;
-        if (message.length > maxMessageBytes)
+        if (message.length > maxMessageBytes) {
             return Statuses.tooLarge("the response", message.length, maxMessageBytes);
-        if (queuedBytes > 2L * maxMessageBytes)
+        }
+        if (queuedBytes > 2L * maxMessageBytes) {
             return Status.RESOURCE_EXHAUSTED.withDescription(
                     "too many responses are waiting for the client");
+        }
         if (message.length > largestMessageBytes) {
-            if (!transportBuffers.add(message.length - largestMessageBytes))
+            if (!transportBuffers.add(message.length - largestMessageBytes)) {
                 return Statuses.OVERLOADED;
+            }
             largestMessageBytes = message.length;
         }
         if (!charge.add(sizeOf(message))) return Statuses.OVERLOADED;

@@ -70,8 +70,9 @@ final class BufferedResponse extends OutputStream implements ContainerResponseWr
         headers = new LinkedHashMap<>();
         response.getStringHeaders()
                 .forEach((name, values) -> headers.put(name, List.copyOf(values)));
-        if (response.isChunked())
+        if (response.isChunked()) {
             failure(new UnsupportedOperationException("streaming responses are not supported"));
+        }
         return this;
     }
 
@@ -86,8 +87,9 @@ final class BufferedResponse extends OutputStream implements ContainerResponseWr
         if (failure != null) {
             // Jersey logs an exception as an error, so it is reserved for a resource that does not
             // stop.
-            if (writtenBytes > MAX_DISCARDED_BYTES)
+            if (writtenBytes > MAX_DISCARDED_BYTES) {
                 throw new IllegalStateException("the response was discarded");
+            }
         } else if (writtenBytes > maxBytes) {
             failure(Statuses.tooLarge("the response", writtenBytes, maxBytes).asRuntimeException());
         } else if (charge.growTo(COPIES * writtenBytes)) {

@@ -93,8 +93,9 @@ public final class RestHandler implements Handler {
                     converted.setEntityStream(readBody(request, requestCharge));
                     // The credentials may have expired while the client was sending.
                     status = scope.admit();
-                    if (status.isOk())
+                    if (status.isOk()) {
                         status = scope.run(() -> result.produce(application, converted)).join();
+                    }
                 }
             } catch (StatusRuntimeException e) {
                 status = e.getStatus();
@@ -147,8 +148,9 @@ public final class RestHandler implements Handler {
                         new MapPropertiesDelegate(),
                         application.jersey().getConfiguration());
         for (Header header : request.headers()) {
-            if (!CallScope.isCredential(header.headerName().lowerCase()))
+            if (!CallScope.isCredential(header.headerName().lowerCase())) {
                 converted.headers(header.name(), header.allValues());
+            }
         }
         return converted;
     }
@@ -162,11 +164,13 @@ public final class RestHandler implements Handler {
             byte[] buffer = new byte[READ_BYTES];
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
                 long size = (long) body.size() + count;
-                if (size > member.maxMessageBytes())
+                if (size > member.maxMessageBytes()) {
                     throw Statuses.tooLarge("the request", size, member.maxMessageBytes())
                             .asRuntimeException();
-                if (!charge.growTo(REQUEST_COPIES * size))
+                }
+                if (!charge.growTo(REQUEST_COPIES * size)) {
                     throw Statuses.OVERLOADED.asRuntimeException();
+                }
                 body.write(buffer, 0, count);
             }
         } catch (IOException
@@ -185,8 +189,9 @@ public final class RestHandler implements Handler {
     private static void sendResult(ServerResponse response, BufferedResponse result) {
         result.headers()
                 .forEach((name, values) -> {
-                    if (!name.equalsIgnoreCase("content-length"))
+                    if (!name.equalsIgnoreCase("content-length")) {
                         response.header(name, values.toArray(String[]::new));
+                    }
                 });
         send(response, result.status(), result.body());
     }
