@@ -91,7 +91,7 @@ class BoltFuzzTest {
                 sink -> {
                     sink.beginBucket("key".getBytes(UTF_8));
                     for (int revision = 2; revision < 9; revision++) {
-                        byte[] value = new byte[revision == 5 ? 5000 : 1200];
+                        byte[] value = new byte[revision == 8 ? 5000 : 900];
                         var record =
                                 new KeyValue(new byte[] {'k'}, 2, revision, revision - 1, value, 0);
                         sink.put(KeyRecords.revisionKey(revision), KeyRecords.encode(record));

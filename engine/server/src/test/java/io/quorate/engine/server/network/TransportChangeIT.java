@@ -91,7 +91,10 @@ final class TransportChangeIT extends ClusterTestBase {
         return server;
     }
 
-    /** Requests a stream in etcd's peer protocol, and returns the status of the response. */
+    /**
+     * Requests a stream in etcd's peer protocol. Returns the status of the response, or 0 if the
+     * member closed the connection, as it may while it stops using the fallback for that peer.
+     */
     private int requestStream(String name, long senderId) throws IOException {
         String request =
                 """
@@ -106,7 +109,8 @@ final class TransportChangeIT extends ClusterTestBase {
         try (var socket = new Socket("127.0.0.1", peerUrlsByName.get(name).port())) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             var in = new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII);
-            return Integer.parseInt(new BufferedReader(in).readLine().substring(9, 12));
+            String statusLine = new BufferedReader(in).readLine();
+            return statusLine == null ? 0 : Integer.parseInt(statusLine.substring(9, 12));
         }
     }
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
@@ -28,6 +27,7 @@ import io.quorate.spi.storage.StateStoreDecorator;
 import io.quorate.spi.storage.StorageDecorator;
 import io.quorate.spi.storage.StorageDecoratorEnv;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
@@ -37,9 +37,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 class DecoratorFailuresTest {
+    private static final StorageProvider MEMORY =
+            PluginRegistry.load(Optional.empty())
+                    .findStoragePlugin("memory", StorageProvider.Part.STATE)
+                    .provider();
     private static final byte[] KEY = {1};
     private static final Runnable NO_FAULT = () -> {};
     private static final Runnable BUG =
@@ -53,8 +58,7 @@ class DecoratorFailuresTest {
 
     private final StoragePlugin plugin =
             new StoragePlugin(
-                    new DecoratedStorageProvider(
-                            "acme", new FaultyDecorator(), new MemoryStorageProvider(), _ -> false),
+                    new DecoratedStorageProvider("acme", new FaultyDecorator(), MEMORY, _ -> false),
                     "1.0",
                     "acme.jar");
     private Runnable fault = NO_FAULT;
