@@ -14,6 +14,9 @@ import java.io.IOException;
 public final class ParsedSize {
     private static final int FIELD_BYTES = 96;
 
+    /** {@link #FIELD_BYTES} covers a message with this many fields. */
+    private static final int COVERED_FIELDS = 16;
+
     /** An operation of a transaction also becomes a command, a result and part of the response. */
     private static final int OPERATION_BYTES = 512;
 
@@ -27,10 +30,12 @@ public final class ParsedSize {
     private static final int MAX_DEPTH = 100;
 
     private final CodedInputStream in;
+    private final int length;
     private long bytes;
 
     private ParsedSize(byte[] message) {
         this.in = CodedInputStream.newInstance(message);
+        this.length = message.length;
         this.bytes = message.length;
     }
 
@@ -48,6 +53,13 @@ public final class ParsedSize {
         return size.bytes;
     }
 
+    /** A parser that reads from a stream notices a truncated field only at its end. */
+    private int readLength() throws IOException {
+        int declared = in.readRawVarint32();
+        int untilLimit = in.getBytesUntilLimit();
+        return Math.min(declared, untilLimit < 0 ? length - in.getTotalBytesRead() : untilLimit);
+    }
+
     private void addFields(Descriptor type, int depth) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
@@ -62,17 +74,19 @@ public final class ParsedSize {
                     bytes += (1L + (in.getTotalBytesRead() - start) / 2) * UNKNOWN_FIELD_BYTES;
                 }
             } else if (field != null && delimited && field.isPackable()) {
-                in.skipField(tag);
+                in.skipRawBytes(readLength());
                 bytes += (long) (in.getTotalBytesRead() - start) * PACKED_BYTE_BYTES;
             } else if (field == null || field.getLiteType().getWireType() != wireType) {
                 bytes += UNKNOWN_FIELD_BYTES;
                 in.skipField(tag);
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE && depth < MAX_DEPTH) {
-                bytes += FIELD_BYTES;
+                // A message has a slot for each field of its type, even if it is empty.
+                int slots = field.getMessageType().getFieldCount();
+                bytes += FIELD_BYTES + (long) Long.BYTES * Math.max(0, slots - COVERED_FIELDS);
                 if (field.getMessageType().equals(RequestOp.getDescriptor())) {
                     bytes += OPERATION_BYTES;
                 }
-                int outerLimit = in.pushLimit(in.readRawVarint32());
+                int outerLimit = in.pushLimit(readLength());
                 addFields(field.getMessageType(), depth + 1);
                 in.popLimit(outerLimit);
             } else {

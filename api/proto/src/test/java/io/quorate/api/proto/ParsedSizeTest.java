@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FileOptions;
 import com.google.protobuf.Message;
 
 import org.junit.jupiter.api.Test;
@@ -45,6 +47,19 @@ final class ParsedSizeTest {
     void fieldsBeforeAnErrorAreCounted() {
         byte[] message = Arrays.copyOf(txnWithEmptyCompares(1000).toByteArray(), 1999);
         assertTrue(ParsedSize.estimate(TxnRequest.getDescriptor(), message) > 999 * 96);
+    }
+
+    @Test
+    void fieldsOfATruncatedMessageAreCounted() {
+        RequestOp nested = RequestOp.newBuilder().setRequestTxn(txnWithEmptyCompares(1000)).build();
+        byte[] message = Arrays.copyOf(nested.toByteArray(), 2001);
+        assertTrue(ParsedSize.estimate(RequestOp.getDescriptor(), message) > 999 * 96);
+    }
+
+    @Test
+    void emptyMessageOfAWideTypeCostsMore() {
+        var file = FileDescriptorProto.newBuilder().setOptions(FileOptions.getDefaultInstance());
+        assertTrue(overhead(file.build()) > 96);
     }
 
     @Test

@@ -88,8 +88,9 @@ public final class HelidonServiceHost implements ServiceHost {
         dependencies.put(reflection, List.of());
         grpcServices.addReflection(reflection);
         MemberAccess member = new MemberAccess(env);
+        RestHandler rest = new RestHandler(applications, member);
         for (MemberUrl url : env.urls()) {
-            WebServer server = configure(url, env, member).build();
+            WebServer server = configure(url, env, member, rest).build();
             servers.add(server);
             if (!server.start().isRunning()) {
                 throw new ConfigException(
@@ -109,7 +110,7 @@ public final class HelidonServiceHost implements ServiceHost {
     }
 
     private WebServerConfig.Builder configure(
-            MemberUrl url, ServiceHostEnv env, MemberAccess member) {
+            MemberUrl url, ServiceHostEnv env, MemberAccess member, RestHandler rest) {
         ServiceHostEnv.Origins origins = env.origins();
         HttpRouting.Builder routing =
                 HttpRouting.builder()
@@ -120,7 +121,7 @@ public final class HelidonServiceHost implements ServiceHost {
                                 origins.cors().isEmpty()
                                         ? CorsFilter.sameOriginOnly(origins.hostNames())
                                         : new CorsFilter(origins.cors(), origins.hostNames()))
-                        .any(new RestHandler(applications, member));
+                        .any(rest);
         WebServerConfig.Builder builder =
                 WebServer.builder()
                         .featuresDiscoverServices(false)

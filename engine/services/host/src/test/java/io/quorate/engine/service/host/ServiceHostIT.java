@@ -575,6 +575,15 @@ class ServiceHostIT {
     }
 
     @Test
+    void requestWithTooManyParametersIsRejected() {
+        String request =
+                "GET /probe/run?%s HTTP/1.1\r\nHost: a\r\nConnection: close\r\nAuthorization: %s\r\n\r\n";
+        assertTrue(
+                exchange(request.formatted("a&".repeat(1000), TOKENS.get("alice")))
+                        .contains("the limit is 1000"));
+    }
+
+    @Test
     void crossSiteRequestsAreRejected() {
         String request =
                 "POST /probe/run HTTP/1.1\r\nHost: localhost\r\nOrigin: http://evil.example\r\nConnection: close\r\nAuthorization: %s\r\nContent-Length: 4\r\n\r\nuser";

@@ -31,6 +31,8 @@ public final class GuardedStream {
     // Guarded by this.
     private boolean requestEnded;
     private boolean threadEnded;
+    private boolean callRunning;
+    private boolean registered = true;
     private boolean reset;
     private GuardedConnection.@Nullable Wait endWait;
 
@@ -70,7 +72,6 @@ public final class GuardedStream {
             ScopedValue.where(CURRENT, this).run(task);
         } finally {
             cancelled.complete(true);
-            buffers.close();
             synchronized (this) {
                 threadEnded = true;
                 if (endWait != null) endWait.close();
@@ -110,9 +111,26 @@ public final class GuardedStream {
     }
 
     private void releaseIfEnded() {
-        if (!requestEnded || !threadEnded) return;
-        unregister.run();
-        charge.close();
+        if (!threadEnded) return;
+        if (!callRunning) buffers.close();
+        if (!requestEnded) return;
+        if (registered) unregister.run();
+        registered = false;
+        if (!callRunning) charge.close();
+    }
+
+    /**
+     * Keeps the memory charged until {@link #onCallEnd}. A call that waits for its plugin outlives
+     * a reset, and retains the stream's headers and buffers.
+     */
+    public synchronized void onCallStart() {
+        callRunning = true;
+    }
+
+    /** Records that the call has run its last callback. */
+    public synchronized void onCallEnd() {
+        callRunning = false;
+        releaseIfEnded();
     }
 
     /**
@@ -132,7 +150,9 @@ public final class GuardedStream {
         var _ = cancelled.thenRun(action);
     }
 
-    /** Returns the charge for message buffers that live as long as the stream's thread. */
+    /**
+     * Returns the charge for message buffers that live as long as the stream's thread or its call.
+     */
     public Charge buffers() {
         return buffers;
     }

@@ -69,6 +69,10 @@ final class GrpcStream implements Http2SubProtocolSelector.SubProtocolHandler {
         return connection;
     }
 
+    GuardedStream stream() {
+        return stream;
+    }
+
     /** Returns the charge for the buffers that Helidon keeps for the stream. */
     Charge buffers() {
         return stream.buffers();

@@ -17,6 +17,7 @@ import io.quorate.engine.service.host.call.CallScope;
 import io.quorate.engine.service.host.call.MemberAccess;
 import io.quorate.engine.service.host.call.PluginRunner;
 import io.quorate.engine.service.host.call.Statuses;
+import io.quorate.engine.service.host.connection.GuardedStream;
 import io.quorate.engine.service.host.memory.Charge;
 import io.quorate.spi.service.StoreException;
 
@@ -49,6 +50,9 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private static final Metadata.Key<String> TIMEOUT_HEADER =
             Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** A message without a descriptor may have an object for every two bytes. */
+    private static final long LITE_MESSAGE_EXPANSION = 48;
+
     private enum Event {
         READY,
         MESSAGE,
@@ -61,6 +65,7 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private final PluginRunner plugin;
     private final Metadata headers;
     private final Attributes attributes;
+    private final GuardedStream stream;
     private final CallScope scope;
     private final ResponseQueue responses;
     private final Charge requestCharge;
@@ -102,6 +107,7 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         this.plugin = plugin;
         this.headers = headers;
         this.attributes = stream.connection().attributes();
+        this.stream = stream.stream();
         this.scope =
                 new CallScope(
                         member,
@@ -137,6 +143,7 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
         if (admission.isOk()) {
             Deadline callDeadline = deadline;
+            stream.onCallStart();
             Thread.ofVirtual().name("extension-call").start(() -> run(callDeadline));
         } else {
             fail(admission);
@@ -203,6 +210,8 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                         };
             }
             if (context != null) finishService(responsive);
+        } finally {
+            stream.onCallEnd();
         }
     }
 
@@ -277,11 +286,13 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     private long parsedBytes(byte[] message) {
-        return method.getRequestMarshaller()
-                                instanceof MethodDescriptor.PrototypeMarshaller<?> marshaller
-                        && marshaller.getMessagePrototype() instanceof Message prototype
+        if (!(method.getRequestMarshaller()
+                instanceof MethodDescriptor.PrototypeMarshaller<?> marshaller)) {
+            return message.length;
+        }
+        return marshaller.getMessagePrototype() instanceof Message prototype
                 ? ParsedSize.estimate(prototype.getDescriptorForType(), message)
-                : message.length;
+                : LITE_MESSAGE_EXPANSION * message.length;
     }
 
     private boolean deliverHalfClose() {

@@ -70,10 +70,21 @@ final class BufferedResponse extends OutputStream implements ContainerResponseWr
         headers = new LinkedHashMap<>();
         response.getStringHeaders()
                 .forEach((name, values) -> headers.put(name, List.copyOf(values)));
+        if (headers.entrySet().stream().anyMatch(BufferedResponse::hasLineBreak)) {
+            failure(new IllegalArgumentException("a response header contains a line break"));
+        }
         if (response.isChunked()) {
             failure(new UnsupportedOperationException("streaming responses are not supported"));
         }
         return this;
+    }
+
+    /** A resource that echoes its input must not let a client add header fields. */
+    private static boolean hasLineBreak(Map.Entry<String, List<String>> header) {
+        // Only the low byte of a character may reach the client.
+        return (header.getKey() + header.getValue())
+                .chars()
+                .anyMatch(c -> (byte) c == '\r' || (byte) c == '\n');
     }
 
     @Override

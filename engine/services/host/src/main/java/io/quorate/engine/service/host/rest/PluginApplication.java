@@ -24,6 +24,7 @@ import java.util.function.Supplier;
 public final class PluginApplication {
     private final PluginRunner runner;
     private final ApplicationHandler jersey;
+    private final MediaTypeFilter mediaTypes;
 
     /** Starts Jersey, which fails if a resource is invalid. */
     public PluginApplication(PluginRunner runner, ServiceSet services) {
@@ -39,6 +40,7 @@ public final class PluginApplication {
                 .property(ServerProperties.FEATURE_AUTO_DISCOVERY_DISABLE, true)
                 .property(ServerProperties.METAINF_SERVICES_LOOKUP_DISABLE, true);
         this.jersey = new ApplicationHandler(config);
+        this.mediaTypes = new MediaTypeFilter(services.restClasses());
     }
 
     private static Class<?> requirePerCall(Class<?> type) {
@@ -56,6 +58,10 @@ public final class PluginApplication {
 
     PluginRunner runner() {
         return runner;
+    }
+
+    MediaTypeFilter mediaTypes() {
+        return mediaTypes;
     }
 
     ApplicationHandler jersey() {

@@ -19,11 +19,8 @@ import io.quorate.engine.service.host.memory.Charge;
 
 import jakarta.ws.rs.core.SecurityContext;
 
-import org.glassfish.jersey.internal.MapPropertiesDelegate;
-import org.glassfish.jersey.server.ContainerRequest;
 import org.jspecify.annotations.Nullable;
 
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,6 +49,7 @@ public final class RestHandler implements Handler {
 
     private final Map<String, PluginApplication> applications;
     private final MemberAccess member;
+    private final HeaderCacheLimiter headerCaches = new HeaderCacheLimiter(System::nanoTime);
 
     /**
      * Creates the handler.
@@ -82,6 +80,7 @@ public final class RestHandler implements Handler {
                                 GuardedConnection.current().attributes(),
                                 CallScope.Client.BUFFERED);
                 Charge requestCharge = member.memory().forCall();
+                Charge parsedCharge = member.memory().forCall();
                 Charge responseCharge = member.memory().forCall()) {
             if (!READ_METHODS.contains(method)) scope.markWrite();
             BufferedResponse result =
@@ -89,8 +88,9 @@ public final class RestHandler implements Handler {
             Status status = scope.admit();
             try {
                 if (status.isOk()) {
-                    ContainerRequest converted = convert(request, plugin, application, scope);
-                    converted.setEntityStream(readBody(request, requestCharge));
+                    ChargedRequest converted =
+                            convert(request, plugin, application, scope, parsedCharge);
+                    converted.setBody(readBody(request, requestCharge));
                     // The credentials may have expired while the client was sending.
                     status = scope.admit();
                     if (status.isOk()) {
@@ -122,8 +122,12 @@ public final class RestHandler implements Handler {
         return headers;
     }
 
-    private static ContainerRequest convert(
-            ServerRequest request, String plugin, PluginApplication application, CallScope scope) {
+    private ChargedRequest convert(
+            ServerRequest request,
+            String plugin,
+            PluginApplication application,
+            CallScope scope,
+            Charge charge) {
         String query = request.prologue().query().rawValue();
         String path = request.prologue().uriPath().rawPath();
         String base = "/" + plugin + "/";
@@ -140,25 +144,28 @@ public final class RestHandler implements Handler {
                     .asRuntimeException();
         }
         var converted =
-                new ContainerRequest(
+                new ChargedRequest(
                         URI.create(ORIGIN + base),
                         target,
                         request.prologue().method().text(),
                         new CallerContext(scope, request.isSecure()),
-                        new MapPropertiesDelegate(),
-                        application.jersey().getConfiguration());
+                        application.jersey().getConfiguration(),
+                        charge);
         for (Header header : request.headers()) {
             if (!CallScope.isCredential(header.headerName().lowerCase())) {
                 converted.headers(header.name(), header.allValues());
             }
         }
+        converted.chargeHead();
+        headerCaches.admit(converted.getHeaders());
+        application.mediaTypes().filter(converted.getHeaders());
         return converted;
     }
 
-    private InputStream readBody(ServerRequest request, Charge charge) {
+    private byte[] readBody(ServerRequest request, Charge charge) {
         GuardedConnection connection = GuardedConnection.current();
         var body = new ByteArrayOutputStream();
-        if (!request.content().hasEntity()) return InputStream.nullInputStream();
+        if (!request.content().hasEntity()) return new byte[0];
         try (var _ = connection.beginWait()) {
             InputStream in = request.content().inputStream();
             byte[] buffer = new byte[READ_BYTES];
@@ -183,7 +190,7 @@ public final class RestHandler implements Handler {
                 || GuardedStream.current().map(GuardedStream::isCancelled).orElse(false)) {
             throw Status.CANCELLED.asRuntimeException();
         }
-        return new ByteArrayInputStream(body.toByteArray());
+        return body.toByteArray();
     }
 
     private static void sendResult(ServerResponse response, BufferedResponse result) {
