@@ -50,6 +50,7 @@ final class HashKvCommand {
             throws IOException {
         try (OfflineState state =
                 StorageFlags.openState(dataDir, invocation.flags(), installation)) {
+            StorageFlags.warnIfStale(dataDir, state, invocation, installation);
             printHash(state.store(), invocation, format);
         }
     }

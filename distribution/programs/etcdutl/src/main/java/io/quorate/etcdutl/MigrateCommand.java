@@ -161,14 +161,12 @@ final class MigrateCommand {
         String targetVersion =
                 Latin1Strings.decodeUtf8(invocation.flags().getString(TARGET_VERSION));
         validateTargetVersion(targetVersion);
-        String dataDir = invocation.flags().getString(DATA_DIR);
+        Path dataDir = SnapshotCommands.toPath(invocation.flags().getString(DATA_DIR));
         OfflineErrors.runAndTranslate(() -> {
             try (OfflineState state =
-                            StorageFlags.openState(
-                                    SnapshotCommands.toPath(dataDir),
-                                    invocation.flags(),
-                                    installation);
+                            StorageFlags.openState(dataDir, invocation.flags(), installation);
                     ReadView view = state.store().view()) {
+                StorageFlags.warnIfStale(dataDir, state, invocation, installation);
                 String currentVersion = new SnapshotExporter(view).storageVersion().orElse("");
                 requireSameVersion(invocation, currentVersion, targetVersion);
             }

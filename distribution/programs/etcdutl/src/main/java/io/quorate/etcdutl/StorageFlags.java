@@ -1,12 +1,14 @@
 package io.quorate.etcdutl;
 
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.offline.OfflineState;
+import io.quorate.engine.server.offline.UnappliedEntries;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 
@@ -131,6 +133,18 @@ final class StorageFlags {
                 DEFAULT_PLUGIN,
                 settings(flags, installation),
                 pluginsDirectory(flags, installation));
+    }
+
+    /** Warns on standard error if the state store of a stopped member may be behind its log. */
+    static void warnIfStale(
+            Path dataDir, OfflineState state, Invocation invocation, Installation installation)
+            throws IOException {
+        UnappliedEntries.findWarning(
+                        dataDir, state.store(), forExistingData(invocation.flags(), installation))
+                .ifPresent(warning ->
+                        invocation
+                                .terminal()
+                                .printlnErr(Latin1Strings.encodeUtf8("Warning: " + warning)));
     }
 
     /** Opens the state store of a stopped member with the plugins that wrote it. */

@@ -122,6 +122,20 @@ class EtcdutlTest {
     }
 
     @Test
+    void commandsThatReadOnlyTheStateWarnIfItMayBeStale() throws IOException {
+        Path dataDir = directory.resolve("data");
+        assertEquals(0, restore(dataDir));
+        assertEquals(0, run("hashkv", dataDir.toString()));
+        assertEquals("", err());
+        Files.move(dataDir.resolve("member/log"), directory.resolve("wal"));
+        assertEquals(0, run("hashkv", dataDir.toString()));
+        assertTrue(err().startsWith("Warning: cannot read the Raft log"), err());
+        assertEquals(
+                0, run("migrate", "--data-dir", dataDir.toString(), "--target-version", "3.7"));
+        assertTrue(err().startsWith("Warning: cannot read the Raft log"), err());
+    }
+
+    @Test
     @Tag("UT-04")
     void restoreRejectsNonEmptyDataDirectory() {
         Path dataDir = directory.resolve("data");
