@@ -7,6 +7,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -30,6 +32,24 @@ class LauncherProcessIT {
         Process strayArgumentProcess = startEtcd("foo");
         assertTrue(awaitLogLine(strayArgumentProcess, "failed to verify flags"));
         assertEquals(1, awaitExitCode(strayArgumentProcess));
+    }
+
+    /** Only the errors that etcd also has are logged with its message, "discovery failed". */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--authentication-plugin=missing",
+                "--admission-plugin=missing",
+                "--audit-plugin=missing",
+                "--service-plugin=missing --listen-extension-urls=http://127.0.0.1:0"
+            })
+    void pluginErrorIsLoggedAsAFailureToStart(String flags) throws Exception {
+        String listeners =
+                " --listen-peer-urls=http://127.0.0.1:0 --listen-client-urls=http://127.0.0.1:0 --advertise-client-urls=http://127.0.0.1:2379";
+        Process process = startEtcd((flags + listeners).split(" "));
+        String last = process.errorReader().lines().toList().getLast();
+        assertTrue(last.contains("\"failed to start\"") && last.contains("plugin"), last);
+        assertEquals(1, awaitExitCode(process));
     }
 
     private Process startEtcd(String... arguments) throws IOException {

@@ -156,18 +156,19 @@ public final class EtcdServer implements AutoCloseable {
         if (config.hostOptions().lockMemory()) MemoryLock.lock();
         checkListenAddresses(config);
         StartException.wrapConfigErrors(() -> checkPlugins(config, component));
-        component.extensions();
+        StartException.wrapConfigErrors(component::extensions);
         ConfigLogFields.logStartup(config, directory.isNew(), component.initialMembership());
         ConfigLogFields.logMemoryBudget(config, component.memory());
         component.clusterToJoin();
-        RequestPolicies policies = component.policies();
+        RequestPolicies policies = StartException.wrapConfigErrors(component::policies);
         Optional<AuthenticationPlugins> authenticationPlugins = Optional.empty();
         Optional<AdmissionChain> admission = Optional.empty();
         EtcdServer server;
         try {
-            authenticationPlugins = component.authenticationPlugins();
-            admission = component.admission();
-            component.extensionListeners().openPlugins();
+            authenticationPlugins =
+                    StartException.wrapConfigErrors(component::authenticationPlugins);
+            admission = StartException.wrapConfigErrors(component::admission);
+            StartException.runWrappingConfigErrors(component.extensionListeners()::openPlugins);
             server = new EtcdServer(config, component);
         } catch (RuntimeException | Error e) {
             authenticationPlugins.ifPresent(AuthenticationPlugins::close);

@@ -16,6 +16,14 @@ public final class StartException extends ConfigException {
         super(message, cause);
     }
 
+    /** Like {@link #wrapConfigErrors}, for a step without a result. */
+    static void runWrappingConfigErrors(Runnable step) {
+        wrapConfigErrors(() -> {
+            step.run();
+            return step;
+        });
+    }
+
     /** Runs a start-up step, rethrowing any {@link ConfigException} as a {@code StartException}. */
     static <T> T wrapConfigErrors(Supplier<T> step) {
         try {
