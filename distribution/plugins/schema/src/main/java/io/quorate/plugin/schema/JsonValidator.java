@@ -10,6 +10,8 @@ import com.networknt.schema.SchemaRegistryConfig;
 import com.networknt.schema.ValidationLimitExceededException;
 import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
+import com.networknt.schema.keyword.AnnotationKeyword;
+import com.networknt.schema.keyword.Keyword;
 import com.networknt.schema.path.PathType;
 
 import tools.jackson.core.JacksonException;
@@ -37,7 +39,10 @@ final class JsonValidator {
     private static final String META_SCHEMAS = "https://json-schema.org/draft/2020-12/";
     private static final int MAX_DEPTH = 64;
     private static final Dialect DIALECT =
-            Dialect.builder(Dialects.getDraft202012()).keyword(new UniqueItems()).build();
+            Dialect.builder(Dialects.getDraft202012())
+                    .keyword(new UniqueItems())
+                    .unknownKeywordFactory((name, context) -> extensionKeyword(name))
+                    .build();
 
     /** Arithmetic on a number takes time and memory that depend on its digits and exponent. */
     private static final int MAX_NUMBER_DIGITS = 400;
@@ -57,6 +62,14 @@ final class JsonValidator {
         long affordable = runtime.maxMemory() / (HEAP_BYTES_PER_TOKEN * maxTokens);
         this.permits =
                 new Semaphore(Math.clamp(affordable, 1, runtime.availableProcessors()), true);
+    }
+
+    /** The specification ignores unknown keywords, so a misspelled one would disable its check. */
+    private static Keyword extensionKeyword(String name) {
+        if (name.startsWith("x-")) return new AnnotationKeyword(name);
+        throw new SchemaException(
+                "unknown keyword \"%s\"; correct it, or start it with \"x-\" if it is an annotation"
+                        .formatted(name));
     }
 
     /** Rejects duplicate names and trailing text, which parsers interpret differently. */
@@ -100,7 +113,8 @@ final class JsonValidator {
     /**
      * Compiles a schema, which may refer only to itself and to the bundled meta-schemas.
      *
-     * @throws IllegalArgumentException if it is invalid or has another reference
+     * @throws IllegalArgumentException if it is invalid, or has an unknown keyword or another
+     *     reference
      */
     static Schema compile(JsonNode json) {
         SchemaRegistryConfig config =

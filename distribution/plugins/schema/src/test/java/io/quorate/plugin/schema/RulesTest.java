@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -181,6 +182,44 @@ class RulesTest {
         assertEquals("", reason("{'uniqueItems': true}", value));
         assertEquals(TOO_COMPLEX, reason("{" + repeated + "}", value));
         assertEquals(TOO_COMPLEX, reason("{" + declared + "'not': {" + repeated + "}}", value));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "%s",
+                "{'$schema': 'https://json-schema.org/draft/2020-12/schema', 'not': %s}",
+                "{'properties': {'a': {'items': %s}}}",
+                "{'patternProperties': {'a': %s}}",
+                "{'additionalProperties': %s}",
+                "{'unevaluatedProperties': %s}",
+                "{'unevaluatedItems': %s}",
+                "{'propertyNames': %s}",
+                "{'dependentSchemas': {'a': %s}}",
+                "{'prefixItems': [%s]}",
+                "{'contains': %s}",
+                "{'anyOf': [true, {'oneOf': [{'allOf': [%s]}]}]}",
+                "{'if': true, 'then': true, 'else': %s}",
+                "{'$ref': '#/$defs/a', '$defs': {'a': %s}}",
+                "{'$ref': '#/definitions/a', 'definitions': {'a': %s}}"
+            })
+    void unknownKeywordIsRejectedInEverySubschema(String outer) {
+        schema(outer.replace("%s", "{'x-note': {'any': 1}, 'required': ['a']}"));
+        String message =
+                assertThrows(
+                                IllegalArgumentException.class,
+                                () -> schema(outer.replace("%s", "{'requird': ['a']}")))
+                        .getMessage();
+        assertTrue(message.contains("unknown keyword \"requird\""), message);
+    }
+
+    @Test
+    void annotationsAndDataAreNotUnknownKeywords() {
+        schema(
+                "{'$id': 'urn:a', '$anchor': 'a', '$comment': '', 'title': '', 'description': '', 'default': {'a': 1},"
+                        + " 'examples': [{'a': 1}], 'deprecated': true, 'readOnly': true, 'writeOnly': true, 'format': 'uri',"
+                        + " 'contentMediaType': 'text/plain', 'contentEncoding': 'base64', 'contentSchema': true,"
+                        + " 'const': {'a': 1}, 'enum': [{'a': 1}], 'properties': {'requird': true}}");
     }
 
     @Test
