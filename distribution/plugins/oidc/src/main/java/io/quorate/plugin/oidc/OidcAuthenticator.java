@@ -36,6 +36,10 @@ import java.util.function.LongSupplier;
  * is ignored. The plugin abstains from anything that is not a signed JWT of its issuer.
  */
 final class OidcAuthenticator implements Authenticator {
+    private static final List<String> TIME_CLAIMS = List.of("exp", "nbf", "iat");
+    private static final long MAX_EPOCH_SECOND =
+            Instant.parse("9999-12-31T23:59:59Z").getEpochSecond();
+
     private final OidcSettings settings;
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
 
@@ -67,11 +71,24 @@ final class OidcAuthenticator implements Authenticator {
                         });
         if (token == null) return new Decision.Abstain();
         try {
-            return decide(processor.process(token, null));
+            JWTClaimsSet claims = processor.process(token, null);
+            requirePlausibleTimes(token.getPayload().toJSONObject());
+            return decide(claims);
         } catch (KeySourceException e) {
             throw new IOException(e.getMessage(), e);
         } catch (BadJOSEException | JOSEException e) {
             return new Decision.Reject(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Checks the time claims as the issuer wrote them, in seconds. */
+    private static void requirePlausibleTimes(Map<String, Object> payload) throws BadJOSEException {
+        for (String name : TIME_CLAIMS) {
+            if (payload.get(name) instanceof Number seconds
+                    && (seconds.doubleValue() < 0 || seconds.longValue() > MAX_EPOCH_SECOND)) {
+                throw new BadJOSEException(
+                        "the claim " + name + " is not in the years 1970 to 9999");
+            }
         }
     }
 

@@ -133,6 +133,18 @@ class OidcAuthenticatorTest extends AuthenticatorContract {
         assertAccepted(issuer.sign(claims().audience(List.of("other", "quorate"))));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "exp, +10000-01-01T00:00:00Z",
+        "iat, +10000-01-01T00:00:00Z",
+        "nbf, 1969-01-01T00:00:00Z"
+    })
+    void implausibleDateIsRejected(String claim, Instant date) throws IOException {
+        assertEquals(
+                new Decision.Reject("the claim " + claim + " is not in the years 1970 to 9999"),
+                verify(issuer.sign(claims().claim(claim, date.getEpochSecond()))));
+    }
+
     @Test
     void otherIssuersAndUnsignedTokensCauseNoRequest() throws IOException {
         assertEquals(
