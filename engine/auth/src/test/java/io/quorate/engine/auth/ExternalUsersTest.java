@@ -151,6 +151,22 @@ class ExternalUsersTest {
         assertFails(EtcdError.AUTH_FAILED, this::login);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ROOT", "root "})
+    void externalUserNamedRootHasOnlyItsOwnRoles(String spelling) {
+        first = _ -> accept("root");
+        assertFalse(member.isDelegated("root"));
+        assertTrue(member.isDelegated(spelling));
+        AuthCommand.ExternalLogin login = member.newExternalLoginCommand(spelling, "secret").join();
+        String token =
+                member.issueExternalToken(
+                        login, (Result.Authenticated) apply(login, Caller.ANONYMOUS));
+        Caller caller = member.resolveCaller(token).join();
+
+        assertEquals(new Caller("first:root", state.auth().revision(), List.of("app")), caller);
+        assertFails(EtcdError.PERMISSION_DENIED, () -> apply(new AuthCommand.UserList(), caller));
+    }
+
     @Test
     void localUserOfTheSameNameIsUnrelated() {
         String token = login();
