@@ -6,8 +6,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Derives a distribution's installation directory from the base installation, and validates it by
@@ -20,14 +18,6 @@ final class InstallationAssembler {
                     "distribution/etcdctl", "bin/etcdctl",
                     "distribution/etcdutl", "bin/etcdutl",
                     "distribution/packager", "bin/quorate-pack");
-
-    /**
-     * Matches a flag that selects a plugin, with its default, in the output of {@code etcd --help}.
-     */
-    private static final Pattern PLUGIN_FLAG =
-            Pattern.compile(
-                    "--(storage-log|storage-state|storage-decorator|transport|authentication-plugin|discovery-plugin|service-plugin|audit-plugin|admission-plugin)"
-                            + " '([^ ']+)'");
 
     private final Recipe recipe;
     private final Path home;
@@ -108,17 +98,12 @@ final class InstallationAssembler {
      * even with {@code --help}.
      */
     private void checkDefaultPluginsInstalled() throws IOException {
-        Matcher pluginFlag = PLUGIN_FLAG.matcher(runEtcd("--help"));
-        List<String> plugins = runEtcd("plugins").lines().map(line -> line.split(" ")[0]).toList();
-        while (pluginFlag.find()) {
-            if (plugins.containsAll(List.of(pluginFlag.group(2).split(",")))) continue;
-            throw new PackagingException(
-                    "the default of --%s is \"%s\", but the installed plugins are %s; add the plugin or change the default"
-                            .formatted(
-                                    pluginFlag.group(1),
-                                    pluginFlag.group(2),
-                                    String.join(", ", plugins)));
-        }
+        boolean hasServiceHost =
+                FileTrees.findJars(home.resolve("lib")).stream()
+                        .anyMatch(jar ->
+                                String.valueOf(jar.getFileName())
+                                        .startsWith("quorate-engine-service-host-"));
+        DefaultPlugins.check(runEtcd("--help"), runEtcd("plugins"), hasServiceHost);
     }
 
     private void applyBranding() throws IOException {

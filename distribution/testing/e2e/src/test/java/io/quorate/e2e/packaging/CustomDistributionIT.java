@@ -99,6 +99,7 @@ class CustomDistributionIT {
                 "without: [backends/xodos] | did you mean \"backends/xodus\"?",
                 "without: [engine/raft] | requires io.quorate.engine.raft",
                 "without: [transports/tcp] | the default of --transport is \"tcp\"",
+                "defaults: {admission-plugin: file} | the default of --admission-plugin is \"file\"",
                 "defaults: {storage-stat: xodus} | not defined: -storage-stat"
             })
     void recipeThatCouldNotStartIsRejected(String line, String expected) throws IOException {
