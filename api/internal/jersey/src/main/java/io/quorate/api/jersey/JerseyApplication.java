@@ -5,6 +5,7 @@ import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
 
+import jakarta.ws.rs.core.HttpHeaders;
 import jakarta.ws.rs.core.SecurityContext;
 
 import org.glassfish.jersey.inject.hk2.AbstractBinder;
@@ -129,6 +130,10 @@ final class JerseyApplication {
                         new MapPropertiesDelegate(),
                         jersey().getConfiguration());
         request.forEachHeader(containerRequest::header);
+        // etcd does no content negotiation. Jersey would reject values that it cannot parse, and
+        // cache the others. Resources can read both fields from the raw request.
+        containerRequest.getHeaders().remove(HttpHeaders.ACCEPT);
+        containerRequest.getHeaders().remove(HttpHeaders.CONTENT_TYPE);
         containerRequest.setProperty(RawRequest.PROPERTY, rawRequest);
         containerRequest.setEntityStream(new ByteArrayInputStream(rawRequest.body()));
         JerseyResponseWriter writer =

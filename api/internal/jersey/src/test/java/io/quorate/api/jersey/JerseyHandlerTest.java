@@ -12,6 +12,7 @@ import io.quorate.api.http.server.HttpListener;
 
 import jakarta.inject.Inject;
 import jakarta.ws.rs.GET;
+import jakarta.ws.rs.POST;
 import jakarta.ws.rs.PUT;
 import jakarta.ws.rs.Path;
 import jakarta.ws.rs.PathParam;
@@ -32,6 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -73,6 +75,17 @@ class JerseyHandlerTest {
             RawRequest raw = RawRequest.of(request);
             Object length = raw.isBodyTooLarge() ? "discarded " + raw.bodyBytes() : body.length();
             return Response.status(201).header("X-Length", length).build();
+        }
+
+        @POST
+        public Response headerNames(@Context ContainerRequestContext request) {
+            return Response.ok()
+                    .header(
+                            "X-Names",
+                            new TreeSet<>(request.getHeaders().keySet())
+                                    .toString()
+                                    .toLowerCase(Locale.ROOT))
+                    .build();
         }
 
         @GET
@@ -132,6 +145,17 @@ class JerseyHandlerTest {
     @AfterEach
     void stop() {
         listener.close();
+    }
+
+    @Test
+    void mediaTypesAreHiddenFromJersey() throws IOException {
+        try (var connection = new RawConnection()) {
+            String request =
+                    "POST /items HTTP/1.1\r\nHost: a\r\nAccept: a/b\r\nContent-Type: c/d\r\n\r\n";
+            connection.socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+
+            assertEquals("200 [host]", connection.readStatusAndHeader("X-Names"));
+        }
     }
 
     /** A line-oriented HTTP/1.1 client connection. */

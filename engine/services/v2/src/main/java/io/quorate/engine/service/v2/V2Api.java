@@ -87,7 +87,6 @@ public final class V2Api {
                 new KeyService(member, authorizer, new KeyRateLimiter(policies.limits(), member));
         var auditFilter = policies.audit().map(trail -> new AuditFilter(trail, member));
         List<Object> providers = new ArrayList<>();
-        providers.add(new NoContentNegotiationFilter());
         providers.add(new CleanPathFilter());
         providers.add(new V2ExceptionMapper(member, responses));
         auditFilter.ifPresent(providers::add);

@@ -8,13 +8,17 @@ import jakarta.ws.rs.Produces;
 import jakarta.ws.rs.core.HttpHeaders;
 import jakarta.ws.rs.core.MediaType;
 import jakarta.ws.rs.core.MultivaluedMap;
+import jakarta.ws.rs.ext.ContextResolver;
 
+import org.glassfish.jersey.message.internal.AcceptableMediaType;
 import org.glassfish.jersey.message.internal.HttpHeaderReader;
 
 import java.lang.reflect.AnnotatedElement;
 import java.text.ParseException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -29,11 +33,17 @@ final class MediaTypeFilter {
     /** RFC 6838, section 4.2. */
     private static final int MAX_NAME_CHARS = 127;
 
+    private static final int MAX_PARAMETERS_CHARS = 256;
+
+    /** Whether parameters distinguish types, as they do in the cache of context resolvers. */
+    private final boolean parametersMatter;
+
     // Guarded by this.
     private final Set<MediaType> admitted = new HashSet<>();
     private int undeclaredTypes;
 
     MediaTypeFilter(List<Class<?>> restClasses) {
+        parametersMatter = restClasses.stream().anyMatch(ContextResolver.class::isAssignableFrom);
         admitted.addAll(
                 List.of(
                         MediaType.WILDCARD_TYPE,
@@ -58,7 +68,7 @@ final class MediaTypeFilter {
 
     private synchronized void addDeclared(String[] lists) {
         for (String list : lists) {
-            for (MediaType type : parse(list)) admitted.add(withoutParameters(type));
+            for (MediaType type : parse(list)) admitted.add(cacheKey(type));
         }
     }
 
@@ -85,19 +95,29 @@ final class MediaTypeFilter {
     }
 
     private synchronized boolean admit(MediaType type) {
-        MediaType name = withoutParameters(type);
+        MediaType name = cacheKey(type);
         if (admitted.contains(name)) return true;
         if (undeclaredTypes == MAX_UNDECLARED_TYPES
                 || name.getType().length() > MAX_NAME_CHARS
-                || name.getSubtype().length() > MAX_NAME_CHARS) {
+                || name.getSubtype().length() > MAX_NAME_CHARS
+                || name.getParameters().toString().length() > MAX_PARAMETERS_CHARS) {
             return false;
         }
         undeclaredTypes++;
         return admitted.add(name);
     }
 
-    private static MediaType withoutParameters(MediaType type) {
-        return new MediaType(type.getType(), type.getSubtype());
+    /** Returns a type without the parameters that add no entry, or only one, to the caches. */
+    private MediaType cacheKey(MediaType type) {
+        Map<String, String> parameters = new HashMap<>();
+        if (parametersMatter) {
+            parameters.putAll(type.getParameters());
+            if (type instanceof AcceptableMediaType) parameters.remove("q");
+            if ("utf-8".equalsIgnoreCase(parameters.get(MediaType.CHARSET_PARAMETER))) {
+                parameters.remove(MediaType.CHARSET_PARAMETER);
+            }
+        }
+        return new MediaType(type.getType(), type.getSubtype(), parameters);
     }
 
     /** Unlike {@link #parse}, this adds nothing to Jersey's cache of lists. */

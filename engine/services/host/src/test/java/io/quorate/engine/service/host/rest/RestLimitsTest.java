@@ -24,6 +24,7 @@ import jakarta.ws.rs.core.MultivaluedHashMap;
 import jakarta.ws.rs.core.MultivaluedMap;
 import jakarta.ws.rs.core.Response;
 import jakarta.ws.rs.core.SecurityContext;
+import jakarta.ws.rs.ext.ContextResolver;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -170,6 +171,22 @@ public class RestLimitsTest {
             assertFails(Status.Code.INVALID_ARGUMENT, () -> filter(filter, header, "a/;"));
         }
         assertEquals("*/*;q=0.5", filter(filter, "Accept", "a/new, */*;q=0.5"));
+    }
+
+    @Test
+    void parametersCountAsMediaTypesIfThePluginHasAContextResolver() {
+        MediaTypeFilter filter = new MediaTypeFilter(List.of(ContextResolver.class));
+        for (int i = 0; i < MediaTypeFilter.MAX_UNDECLARED_TYPES; i++) {
+            filter(filter, "Content-Type", "text/plain;v=" + i);
+        }
+
+        assertFails(
+                Status.Code.INVALID_ARGUMENT,
+                () -> filter(filter, "Content-Type", "text/plain;v=new"));
+        assertEquals(
+                "text/plain;charset=UTF-8",
+                filter(filter, "Content-Type", "text/plain;charset=UTF-8"));
+        assertEquals("text/plain;q=0.5", filter(filter, "Accept", "text/plain;q=0.5"));
     }
 
     private static String filter(MediaTypeFilter filter, String header, String value) {
