@@ -422,10 +422,9 @@ public final class Lessor implements EventLoop {
             }
             servingQueue = queue;
         }
-        waiters.removeIf(waiter -> {
-            waiter.future.complete(queue);
-            return true;
-        });
+        // Iterate over a copy: if leadership is lost meanwhile, each released request waits again.
+        for (Waiter waiter : List.copyOf(waiters)) waiter.future.complete(queue);
+        waiters.removeIf(waiter -> waiter.future.isDone());
     }
 
     private void onTick() {

@@ -129,6 +129,22 @@ class LessorTest {
         assertEquals(EtcdError.TIMEOUT, errorOf(lateRenewal));
     }
 
+    @Test
+    void renewalWaitsAgainIfLeadershipIsLostWhileWaitersAreReleased() {
+        elect(memberA);
+        grant(7, 10);
+        CompletableFuture<Void> demoted = memberB.lessor.renew(7).thenRun(memberB.lessor::demote);
+        CompletableFuture<Long> renewal = memberB.lessor.renew(7);
+
+        leader = memberB;
+        memberB.lessor.promote(++term);
+        await(demoted);
+        advanceClock(Duration.ofSeconds(8));
+        memberB.lessor.tick();
+
+        assertEquals(EtcdError.TIMEOUT, errorOf(renewal));
+    }
+
     /**
      * The lease grant may be committed but not yet applied, so the lease must not be reported as
      * missing before the read barrier completes.
