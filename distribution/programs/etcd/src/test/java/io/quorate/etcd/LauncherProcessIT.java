@@ -57,6 +57,8 @@ class LauncherProcessIT {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
         command.addAll(List.of("-p", System.getProperty("jdk.module.path")));
+        // Maven puts the jars that no module descriptor requires on the class path.
+        command.addAll(List.of("-cp", System.getProperty("java.class.path")));
         command.addAll(List.of("-m", "io.quorate.etcd/io.quorate.etcd.Main"));
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
