@@ -14,8 +14,8 @@ import java.util.function.UnaryOperator;
 /**
  * Maps the groups of an identity provider to roles. Immutable.
  *
- * <p>Only listed groups grant a role, so that whoever can create a group called {@code root} does
- * not gain that role.
+ * <p>Only listed groups grant a role, so creating a group called {@code root} does not grant that
+ * role.
  */
 @Stable(since = "1.0")
 public final class RoleMapping {

@@ -4,7 +4,7 @@ import io.quorate.spi.plugin.Stable;
 
 import java.util.Map;
 
-/** What a {@link StorageDecorator} is told about the store that it wraps. Thread-safe. */
+/** Describes the store that a {@link StorageDecorator} wraps. Thread-safe. */
 @Stable(since = "1.0")
 public interface StorageDecoratorEnv {
     /** Returns the result of {@link StorageDecorator#newMetadata} when the store was created. */

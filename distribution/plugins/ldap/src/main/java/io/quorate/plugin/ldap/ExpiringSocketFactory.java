@@ -66,7 +66,7 @@ final class ExpiringSocketFactory extends SocketFactory implements AutoCloseable
         try {
             socket.close();
         } catch (IOException ignored) {
-            // The socket is released all the same.
+            // The socket is closed even if this fails.
         }
     }
 

@@ -63,7 +63,7 @@ final class SimulatedNetwork {
 
     /**
      * Cuts the link in one direction like a firewall that resets and refuses connections. Once both
-     * directions do so, each member is told that the other is down.
+     * directions do so, each member gets a peer-down report for the other.
      */
     void reject(long from, long to) {
         cut(from, to);
