@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ServiceHost;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -136,7 +137,7 @@ final class InPlaceMigrationIT {
         hosts.stream().skip(1).forEach(ServiceHost::killOnNextStop);
     }
 
-    private void followOnEachHost(String page, String section) throws IOException {
+    private void followOnEachHost(String page, String section) {
         for (ServiceHost host : hosts) {
             host.follow(page, section);
             verifyCluster(section + ": " + host.member().name());

@@ -1,19 +1,10 @@
-package io.quorate.e2e.migration;
+package io.quorate.e2e.framework;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.e2e.framework.Binaries;
-import io.quorate.e2e.framework.Certificates;
-import io.quorate.e2e.framework.Exec;
-import io.quorate.e2e.framework.Member;
-import io.quorate.e2e.framework.Members;
-import io.quorate.e2e.framework.ReleaseArtifacts;
-
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -25,12 +16,11 @@ import java.util.regex.Pattern;
  * unpacked in {@code /opt/quorate}. The paths are mapped into a test directory, and {@code
  * systemctl} controls a {@link Member}. Not thread-safe.
  */
-final class ServiceHost {
-    private static final Path PAGES = Path.of("../../../docs/operations");
-    private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^ *```sh\\n(.*?)^ *```$");
-    private static final Pattern SYSTEMCTL = Pattern.compile("(?m)^ *systemctl (\\w+) etcd$");
+public final class ServiceHost {
+    private static final Pattern SYSTEMCTL =
+            Pattern.compile("(?m)^ *systemctl (\\w+)( --no-block)? etcd$");
     private static final Pattern HOST_PATH =
-            Pattern.compile("(?<=^|[\\s=>])(?=/(usr/local|etc|var|opt)/)");
+            Pattern.compile("(?<=^|[\\s=>]|file://)(?=/(usr/local|etc|var|opt|mnt)/)");
 
     private final Path root;
     private final Member member;
@@ -38,11 +28,13 @@ final class ServiceHost {
     private boolean killOnNextStop;
 
     /**
-     * Installs etcd, with mutual TLS for clients and peers, and does not start it.
+     * Installs a server, with mutual TLS for clients and peers, and does not start it.
      *
+     * @param etcd etcd, or {@link Binaries#quorate()}, which comes with Quorate's tools
      * @param certificates has issued {@code member} and {@code root}
      */
-    ServiceHost(Members members, String name, Path etcd, Certificates certificates) {
+    public ServiceHost(Members members, String name, Path etcd, Certificates certificates) {
+        boolean quorate = etcd.equals(Binaries.quorate());
         root = members.newDirectory(name);
         ReleaseArtifacts.sh(
                 root,
@@ -59,8 +51,8 @@ final class ServiceHost {
                 """,
                 Binaries.home().toAbsolutePath(),
                 etcd,
-                Binaries.etcdctl37(),
-                Binaries.etcdutl37());
+                quorate ? Binaries.quorateEtcdctl() : Binaries.etcdctl37(),
+                quorate ? Binaries.quorateEtcdutl() : Binaries.etcdutl37());
         member = members.createIn(root, name, root.resolve("service"), "--name=" + name);
         member.asClusterMember().withTls();
         for (String prefix : List.of("--", "--peer-")) {
@@ -71,57 +63,66 @@ final class ServiceHost {
                     prefix + "client-cert-auth");
         }
         environment =
-                Map.of(
-                        "PATH", root.resolve("usr/local/bin") + ":" + System.getenv("PATH"),
-                        "JAVA_HOME", System.getProperty("java.home"),
-                        "QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1",
-                        "ETCDCTL_ENDPOINTS", member.endpoint(),
-                        "ETCDCTL_CACERT", certificates.ca(),
-                        "ETCDCTL_CERT", certificates.certificate("root"),
-                        "ETCDCTL_KEY", certificates.key("root"),
-                        "ETCDCTL_DIAL_TIMEOUT", "60s",
-                        "ETCDCTL_COMMAND_TIMEOUT", "60s");
+                new HashMap<>(
+                        Map.of(
+                                "PATH", root.resolve("usr/local/bin") + ":" + System.getenv("PATH"),
+                                "JAVA_HOME", System.getProperty("java.home"),
+                                "QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1",
+                                "ETCDCTL_ENDPOINTS", member.endpoint(),
+                                "ETCDCTL_CACERT", certificates.ca(),
+                                "ETCDCTL_CERT", certificates.certificate("root"),
+                                "ETCDCTL_KEY", certificates.key("root"),
+                                "ETCDCTL_DIAL_TIMEOUT", "60s",
+                                "ETCDCTL_COMMAND_TIMEOUT", "60s"));
     }
 
-    Member member() {
+    public Member member() {
         return member;
     }
 
+    /** Returns the file that stands for an absolute path of the machine. */
+    public Path file(String path) {
+        return root.resolve(path.substring(1));
+    }
+
+    /** Sets an environment variable for subsequent scripts, but not for the service. */
+    public ServiceHost withEnv(String variable, String value) {
+        environment.put(variable, value);
+        return this;
+    }
+
     /** Makes {@code systemctl} stop the service once with SIGKILL. */
-    void killOnNextStop() {
+    public void killOnNextStop() {
         killOnNextStop = true;
     }
 
-    /** Runs the shell blocks between a heading of a how-to page and the next heading. */
-    void follow(String page, String heading) throws IOException {
-        String[] parts = Files.readString(PAGES.resolve(page)).split("(?m)^#+ " + heading + "$");
-        assertEquals(2, parts.length, () -> page + " has no section " + heading);
-        List<String> blocks =
-                SHELL_BLOCK
-                        .matcher(parts[1].split("(?m)^#+ ")[0])
-                        .results()
-                        .map(block -> block.group(1))
-                        .toList();
-        assertFalse(blocks.isEmpty(), () -> heading + " has no commands");
-        blocks.forEach(this::run);
+    /** Runs the shell blocks of a section of a {@link Runbook}, and returns their output. */
+    public String follow(String page, String heading) {
+        return run(String.join("", new Runbook(page).blocks(heading)));
     }
 
-    /** Runs a script, and asserts that each of its commands succeeds. */
-    void run(String script) {
+    /**
+     * Runs a script, asserts that each of its commands succeeds, and returns their standard output.
+     * Shell variables do not outlive a {@code systemctl} command.
+     */
+    public String run(String script) {
+        StringBuilder output = new StringBuilder();
         Matcher systemctl = SYSTEMCTL.matcher(script);
         int position = 0;
         for (; systemctl.find(); position = systemctl.end()) {
-            runInShell(script.substring(position, systemctl.start()));
+            output.append(runInShell(script.substring(position, systemctl.start())));
             String action = systemctl.group(1);
             assertTrue(action.matches("start|stop|restart"), action);
-            if (!action.equals("start")) stop();
-            if (!action.equals("stop")) member.start();
+            if (!action.equals("start") && member.isAlive()) stop();
+            if (action.equals("stop")) continue;
+            if (systemctl.group(2) == null) member.start();
+            else member.launch();
         }
-        runInShell(script.substring(position));
+        return output.append(runInShell(script.substring(position))).toString();
     }
 
     /** Waits until a gauge of the member has a value. */
-    void awaitMetric(String name, int value) {
+    public void awaitMetric(String name, int value) {
         run(
                 """
                 until curl -s --cacert "$ETCDCTL_CACERT" --cert "$ETCDCTL_CERT" \\
@@ -137,8 +138,8 @@ final class ServiceHost {
         killOnNextStop = false;
     }
 
-    private void runInShell(String script) {
-        if (script.isBlank()) return;
+    private String runInShell(String script) {
+        if (script.isBlank()) return "";
         // The service runs as the same user as the test.
         String mapped =
                 HOST_PATH
@@ -150,5 +151,6 @@ final class ServiceHost {
                         environment,
                         "");
         assertEquals(0, result.exitCode(), () -> member.name() + ": " + script + result);
+        return result.stdout();
     }
 }
