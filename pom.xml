@@ -36,6 +36,7 @@
     <module>spi/audit</module>
     <module>spi/service</module>
     <module>spi/admission</module>
+    <module>spi/backup</module>
     <module>api/internal/metrics</module>
     <module>engine/services/common</module>
     <module>engine/raft</module>
@@ -54,6 +55,7 @@
     <module>engine/testing/fixtures</module>
     <module>backends/memory</module>
     <module>backends/file</module>
+    <module>backends/backup-file</module>
     <module>backends/xodus-shaded</module>
     <module>backends/xodus</module>
     <module>transports/common</module>
@@ -664,6 +666,16 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-spi-admission-tck</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-backends-backup-file</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -80,6 +80,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-discovery-registry</artifactId>
     </dependency>
     <dependency>
@@ -149,6 +153,11 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-file</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-backends-backup-file</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -22,6 +22,7 @@ module io.quorate.engine.server {
     requires io.quorate.api.metrics;
     requires io.quorate.api.proto;
     requires io.quorate.engine.service.http;
+    requires transitive io.quorate.spi.backup;
     requires transitive io.quorate.spi.discovery;
     requires dagger;
     requires jakarta.inject;
@@ -42,6 +43,7 @@ module io.quorate.engine.server {
     uses io.quorate.spi.admission.AdmissionProvider;
     uses io.quorate.spi.audit.AuditProvider;
     uses io.quorate.spi.authentication.AuthenticationProvider;
+    uses io.quorate.spi.backup.BackupStoreProvider;
     uses io.quorate.spi.discovery.DiscoveryProvider;
     uses io.quorate.spi.storage.StorageDecoratorProvider;
     uses io.quorate.spi.service.ServiceProvider;

@@ -5,6 +5,7 @@ import com.google.crypto.tink.subtle.Hkdf;
 import com.google.crypto.tink.subtle.PrfHmacJce;
 import com.google.crypto.tink.subtle.Random;
 
+import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.RaftLogDecorator;
 import io.quorate.spi.storage.StateStore;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Optional;
 
 import javax.crypto.spec.SecretKeySpec;
 
@@ -87,6 +89,11 @@ final class EncryptionDecorator implements StorageDecorator {
         var values = new RecordCipher(derive(env, "state values"));
         var cipher = new StateCipher(values, derive(env, "state keys"));
         return new EncryptedStateStore(state, cipher, env);
+    }
+
+    @Override
+    public Optional<BackupDecorator> backupDecorator() {
+        return Optional.of(new BackupCipher(keys));
     }
 
     /** Returns HMAC-SHA256 with the store's key for one purpose. */

@@ -4,6 +4,7 @@ import io.quorate.spi.plugin.Stable;
 import io.quorate.spi.storage.StorageProvider.Capabilities;
 
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A configured storage decorator. Must be thread-safe, and must hold no resources other than those
@@ -54,6 +55,14 @@ public interface StorageDecorator {
      */
     default Capabilities capabilities(Capabilities backend) {
         return backend;
+    }
+
+    /**
+     * Returns the decorator for backup objects. The default implementation returns none, and a
+     * member then refuses to start with continuous backup, which would bypass this decorator.
+     */
+    default Optional<BackupDecorator> backupDecorator() {
+        return Optional.empty();
     }
 
     /** Wraps an open log. If this method throws, the caller closes the log. */

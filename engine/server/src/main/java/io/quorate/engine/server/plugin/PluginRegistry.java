@@ -7,6 +7,7 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.admission.AdmissionProvider;
 import io.quorate.spi.audit.AuditProvider;
 import io.quorate.spi.authentication.AuthenticationProvider;
+import io.quorate.spi.backup.BackupStoreProvider;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Settings;
@@ -93,6 +94,12 @@ public final class PluginRegistry {
                     AuditProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(AuditProvider.SPI_MAJOR, AuditProvider.SPI_MINOR));
+    private final PluginCatalog<BackupStoreProvider> backupCatalog =
+            new PluginCatalog<>(
+                    "backup",
+                    BackupStoreProvider.class,
+                    plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
+                    new SpiVersion(BackupStoreProvider.SPI_MAJOR, BackupStoreProvider.SPI_MINOR));
     private final List<PluginCatalog<?>> catalogs =
             List.of(
                     storageCatalog,
@@ -102,7 +109,8 @@ public final class PluginRegistry {
                     auditCatalog,
                     serviceCatalog,
                     admissionCatalog,
-                    authenticationCatalog);
+                    authenticationCatalog,
+                    backupCatalog);
 
     private PluginRegistry() {}
 
@@ -183,7 +191,8 @@ public final class PluginRegistry {
                                 auditCatalog,
                                 serviceCatalog,
                                 admissionCatalog,
-                                authenticationCatalog)
+                                authenticationCatalog,
+                                backupCatalog)
                         .flatMap(kind ->
                                 kind.all().stream()
                                         .map(plugin -> PluginInfo.of(kind.kindName(), plugin)));
@@ -341,6 +350,16 @@ public final class PluginRegistry {
      */
     public ServiceProvider service(String name) {
         return serviceCatalog.find(name);
+    }
+
+    /** Returns the backup store plugins. */
+    PluginCatalog<BackupStoreProvider> backupStores() {
+        return backupCatalog;
+    }
+
+    /** Returns the storage decorator plugins. */
+    PluginCatalog<StorageDecoratorProvider> storageDecorators() {
+        return decoratorCatalog;
     }
 
     /** Returns the name of a storage part for use in messages. */

@@ -1,0 +1,2 @@
+/** The backup store for {@code file:} URLs. */
+package io.quorate.backend.backupfile;
