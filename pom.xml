@@ -45,6 +45,7 @@
     <module>engine/etcd-formats</module>
     <module>engine/auth</module>
     <module>engine/node</module>
+    <module>engine/backup</module>
     <module>engine/services/v3</module>
     <module>engine/services/http</module>
     <module>engine/services/console</module>
@@ -99,6 +100,7 @@
     <httpcore.version>5.4.4</httpcore.version>
     <jackson.version>3.3.0</jackson.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
+    <lz4.version>1.14.1</lz4.version>
     <nimbus.version>10.10</nimbus.version>
     <unboundid.version>7.0.6</unboundid.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -354,6 +356,11 @@
             <artifactId>itu</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
@@ -756,6 +763,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

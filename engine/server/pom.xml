@@ -56,6 +56,10 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-etcd-formats</artifactId>
     </dependency>
     <dependency>

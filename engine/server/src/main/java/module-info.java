@@ -6,6 +6,7 @@ module io.quorate.engine.server {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
+    requires transitive io.quorate.engine.backup;
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.api.tls;
     // JDK modules that plugins may use, although the server itself does not.

@@ -1,0 +1,50 @@
+package io.quorate.engine.backup.catalog;
+
+import static io.quorate.engine.backup.catalog.Names.DECIMAL;
+import static io.quorate.engine.backup.catalog.Names.HEX;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * One line of Raft log in a backup store. A cluster that is restored or bootstrapped again keeps
+ * its cluster ID, but gets a new history.
+ *
+ * @param created when the history was started
+ * @param clusterId the ID of the cluster, unsigned
+ * @param nonce a random number that identifies the history
+ * @param encrypted whether all objects are encoded by a storage decorator; otherwise none is
+ */
+public record History(Instant created, long clusterId, long nonce, boolean encrypted) {
+    /** Orders histories from the oldest to the newest. */
+    public static final Comparator<History> ORDER =
+            Comparator.comparing(History::created).thenComparing(History::path);
+
+    private static final Pattern NAME =
+            Pattern.compile(DECIMAL + "-" + HEX + "-" + HEX + "(-encrypted|)");
+
+    public History {
+        created = Names.roundUp(created);
+    }
+
+    static Optional<History> parse(String name) {
+        return Names.parse(
+                NAME,
+                name,
+                in -> new History(in.time(), in.hex(), in.hex(), !in.text().isEmpty()),
+                History::path);
+    }
+
+    /** Returns the ID that operators use: the nonce, as 16 hexadecimal digits. */
+    public String id() {
+        return Names.hex(nonce);
+    }
+
+    /** Returns the directory in the store. */
+    public String path() {
+        return String.join("-", Long.toString(created.toEpochMilli()), Names.hex(clusterId), id())
+                + (encrypted ? "-encrypted" : "");
+    }
+}

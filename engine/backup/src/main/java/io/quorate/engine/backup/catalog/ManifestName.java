@@ -1,0 +1,33 @@
+package io.quorate.engine.backup.catalog;
+
+import static io.quorate.engine.backup.catalog.Names.DECIMAL;
+
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The name of the object that completes a snapshot.
+ *
+ * @param parts the number of parts
+ * @param storedBytes the total size of the parts in the store
+ */
+public record ManifestName(Generation generation, long parts, long storedBytes) {
+    private static final Pattern NAME = Pattern.compile("manifest-" + DECIMAL + "-" + DECIMAL);
+
+    static Optional<ManifestName> parse(Generation generation, String name) {
+        return Names.parse(
+                NAME,
+                name,
+                in -> new ManifestName(generation, in.decimal(), in.decimal()),
+                ManifestName::name);
+    }
+
+    private String name() {
+        return "manifest-" + parts + "-" + storedBytes;
+    }
+
+    /** Returns the name in the store. */
+    public String path() {
+        return generation.path() + "/" + name();
+    }
+}

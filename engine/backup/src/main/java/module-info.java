@@ -1,0 +1,13 @@
+import org.jspecify.annotations.NullMarked;
+
+/** Continuous backup: the object format, the uploader and point-in-time restore. */
+@NullMarked
+module io.quorate.engine.backup {
+    requires static transitive org.jspecify;
+    requires transitive io.quorate.engine.node;
+    requires transitive io.quorate.spi.backup;
+    requires org.lz4.java;
+
+    exports io.quorate.engine.backup.catalog;
+    exports io.quorate.engine.backup.format;
+}
