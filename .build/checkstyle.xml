@@ -15,5 +15,9 @@
       <property name="query" value="//VARIABLE_DEF[MODIFIERS/LITERAL_STATIC][TYPE/DOT[IDENT[@text='System']][IDENT[@text='Logger']]][matches(IDENT/@text, '^[A-Z_]+$')][IDENT/@text!='LOG']"/>
       <message key="matchxpath.match" value="Name the logger LOG."/>
     </module>
+    <module name="MatchXpath">
+      <property name="query" value="//METHOD_CALL/DOT[IDENT[@text='Thread']][IDENT[@text='yield']][not(ancestor::CLASS_DEF/IDENT[matches(@text, '(Test|IT|Contract)$')])]"/>
+      <message key="matchxpath.match" value="Thread.yield() starves other virtual threads; use FairYield."/>
+    </module>
   </module>
 </module>

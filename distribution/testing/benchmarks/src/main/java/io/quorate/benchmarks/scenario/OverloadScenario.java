@@ -70,7 +70,10 @@ final class OverloadScenario {
     private final int port;
     private final GrpcConnections connections;
     private final long endNanos;
-    private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
+
+    /** Platform threads: a virtual thread that reads a large response would delay the others. */
+    private final ExecutorService clients = Executors.newCachedThreadPool();
+
     private final Map<String, Counts> countsByWorkload = new LinkedHashMap<>();
     private final Set<Long> lostLeases = ConcurrentHashMap.newKeySet();
     private final Set<String> loggedFailures = ConcurrentHashMap.newKeySet();
@@ -78,6 +81,7 @@ final class OverloadScenario {
     /** The revision that the next compaction uses, and from which unsynced watchers start. */
     private volatile long oldRevision = 1;
 
+    private final AtomicLong slowestRenewalNanos = new AtomicLong();
     private final AtomicLong peakBytesInUse = new AtomicLong();
     private final AtomicLong peakBytesOnDisk = new AtomicLong();
 
@@ -109,6 +113,12 @@ final class OverloadScenario {
                     report.add(name, workload, "", Report.Metric.COMPLETED, counts.completed.get());
                     report.add(name, workload, "", Report.Metric.FAILED, counts.failed.get());
                 });
+                report.add(
+                        name,
+                        "lease renewal",
+                        "",
+                        Report.Metric.MAX,
+                        scenario.slowestRenewalNanos.get() / 1000);
                 memory.addTo(report, name, "overload", "");
                 report.add(
                         name,
@@ -218,7 +228,9 @@ final class OverloadScenario {
 
     private void renewLease(long id) throws IOException {
         byte[] request = LeaseKeepAliveRequest.newBuilder().setID(id).build().toByteArray();
+        long start = System.nanoTime();
         byte[] response = Rpcs.call(connections.channelFor(0), Rpcs.LEASE_KEEP_ALIVE, request);
+        slowestRenewalNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
         if (LeaseKeepAliveResponse.parseFrom(response).getTTL() <= 0) lostLeases.add(id);
     }
 

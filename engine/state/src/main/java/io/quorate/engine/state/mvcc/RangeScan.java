@@ -2,6 +2,7 @@ package io.quorate.engine.state.mvcc;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
@@ -157,7 +158,7 @@ public final class RangeScan {
     void scan(byte @Nullable [] afterKey, Visitor visitor) {
         Slices slices = new Slices(afterKey, visitor);
         while (reader.read(slices::next)) {
-            if (requireNonNull(slices.lastKey).length <= SMALL_KEY_BYTES) Thread.yield();
+            if (requireNonNull(slices.lastKey).length <= SMALL_KEY_BYTES) FairYield.yieldCarrier();
         }
     }
 

@@ -7,6 +7,7 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.quorate.api.common.FairYield;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
@@ -104,8 +105,10 @@ public final class StreamedResponse extends InputStream implements KnownLength {
         } catch (RuntimeException failure) {
             throw GrpcStatuses.status(unlessRevisionLost(failure)).asRuntimeException();
         }
-        // Virtual threads are not preempted, and a fast client may never make this one block.
-        if ((remaining - count) / YIELD_BYTES != remaining / YIELD_BYTES) Thread.yield();
+        // A fast client may never make this thread block.
+        if ((remaining - count) / YIELD_BYTES != remaining / YIELD_BYTES) {
+            FairYield.yieldCarrier();
+        }
         remaining -= count;
         return count;
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 
 import io.grpc.KnownLength;
 import io.grpc.Status;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdException;
@@ -26,6 +27,7 @@ import java.util.Objects;
 final class StreamedWatchResponse extends InputStream implements EncodedWatchResponse, KnownLength {
     private static final int FRAGMENT_FIELD_BYTES = 2;
     private static final int ENCODER_BUFFER_BYTES = 256;
+    private static final int YIELD_BYTES = 1 << 20;
 
     /** Leaves room for the prefix of a gRPC message. */
     private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 16;
@@ -138,6 +140,10 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
         }
         out.flush();
         partOffset = (int) end;
+        // A fast client may never make this thread block.
+        if ((remainingBytes - count) / YIELD_BYTES != remainingBytes / YIELD_BYTES) {
+            FairYield.yieldCarrier();
+        }
         remainingBytes -= count;
         return count;
     }

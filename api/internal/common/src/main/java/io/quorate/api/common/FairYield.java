@@ -1,0 +1,40 @@
+package io.quorate.api.common;
+
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Lets other virtual threads run during a long computation. Thread-safe.
+ *
+ * <p>Virtual threads are not preempted, and {@link Thread#yield} is not enough: a carrier of the
+ * JDK's scheduler takes tasks from the same queue until that queue is empty. A few threads that
+ * keep yielding never let it run empty, so threads that were woken by I/O, a timer or a platform
+ * thread wait until the computations end.
+ *
+ * <p>Here, the threads take turns to sleep briefly. At most one of them is queued at a time, so a
+ * carrier finds its queue empty and scans the others.
+ */
+public final class FairYield {
+    /** Long enough for the carrier to begin its scan before the sleeping thread is queued again. */
+    private static final long SLEEP_NANOS = 20_000;
+
+    private static final ReentrantLock TURN = new ReentrantLock(true);
+
+    private FairYield() {}
+
+    /**
+     * Gives up the carrier, or does nothing on a platform thread. Takes about 0.1 ms if nothing
+     * else is runnable, so call it about once per millisecond of work. Keeps the interrupt status.
+     */
+    public static void yieldCarrier() {
+        if (!Thread.currentThread().isVirtual()) {
+            return;
+        }
+        TURN.lock();
+        try {
+            LockSupport.parkNanos(SLEEP_NANOS);
+        } finally {
+            TURN.unlock();
+        }
+    }
+}
