@@ -103,6 +103,7 @@
     <lz4.version>1.14.1</lz4.version>
     <nimbus.version>10.10</nimbus.version>
     <unboundid.version>7.0.6</unboundid.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <logback.version>1.6.8</logback.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -371,6 +372,21 @@
         <groupId>com.unboundid</groupId>
         <artifactId>unboundid-ldapsdk</artifactId>
         <version>${unboundid.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${awssdk.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${awssdk.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>apache5-client</artifactId>
+        <version>${awssdk.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
@@ -678,6 +694,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-spi-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-backup-tck</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -1130,6 +1151,7 @@
       <modules>
         <module>spi/storage-tck</module>
         <module>spi/admission-tck</module>
+        <module>spi/backup-tck</module>
         <module>spi/transport-tck</module>
         <module>spi/discovery-tck</module>
         <module>backends/encryption</module>
@@ -1140,6 +1162,7 @@
         <module>spi/service-tck</module>
         <module>distribution/plugins/registry</module>
         <module>distribution/plugins/schema</module>
+        <module>distribution/plugins/s3</module>
         <module>engine/testing/history-checker</module>
         <module>engine/testing/simulator</module>
         <module>distribution/bom</module>

@@ -145,6 +145,20 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- An S3 server. Tests also install the plugin. -->
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-plugins-s3</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- Build order only: tests install this transport as a plugin. -->
       <groupId>io.quorate</groupId>
       <artifactId>quorate-transports-hazelcast</artifactId>

@@ -24,7 +24,7 @@ public interface BackupStore extends AutoCloseable {
 
     /**
      * Creates or replaces an object, atomically and durably. Readers never see a part of it, even
-     * after a crash. If the call fails, the object may or may not have been written.
+     * after a crash. If the call fails, the object may still be written, even later.
      *
      * @param content at most {@link #MAX_OBJECT_BYTES}; neither modified nor retained
      * @throws IllegalArgumentException if the content is too large

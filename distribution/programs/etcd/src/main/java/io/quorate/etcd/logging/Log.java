@@ -52,6 +52,10 @@ public final class Log {
      */
     static final String FATAL_LOGGER = SERVER_LOGGER + ".fatal";
 
+    /** Libraries of plugins whose debug messages contain credentials and transferred data. */
+    private static final List<String> CONFIDENTIAL_LOGGERS =
+            List.of("org.apache.hc", "software.amazon.awssdk");
+
     private final LoggerContext context;
     private final OutputStream standardError;
     private volatile Level threshold;
@@ -103,6 +107,9 @@ public final class Log {
         root.setLevel(threshold == Level.INFO ? WARN : level);
         logger(SERVER_LOGGER).setLevel(level);
         logger(FATAL_LOGGER).setLevel(ERROR);
+        for (String name : CONFIDENTIAL_LOGGERS) {
+            logger(name).setLevel(level.isGreaterOrEqual(WARN) ? level : WARN);
+        }
         root.detachAndStopAllAppenders();
         for (OutputStream output : outputs) {
             var appender = new OutputStreamAppender<ILoggingEvent>();

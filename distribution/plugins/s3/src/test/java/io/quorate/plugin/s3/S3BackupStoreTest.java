@@ -1,0 +1,216 @@
+package io.quorate.plugin.s3;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.spi.backup.BackupStore;
+import io.quorate.spi.plugin.Settings;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
+/** Tests the settings, and the reaction to responses that a correct server does not send. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class S3BackupStoreTest {
+    private static final String TRUNCATED = "<ListBucketResult><IsTruncated>true</IsTruncated>";
+
+    @TempDir Path directory;
+
+    private final Map<String, String> settings = new HashMap<>();
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private ServerSocket listener;
+
+    @BeforeEach
+    void listen() throws IOException {
+        listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        Path credentials = directory.resolve("credentials");
+        Files.writeString(credentials, SeaweedFs.credentials("secret"));
+        settings.put("endpoint", "http://localhost:" + listener.getLocalPort());
+        settings.put("credentials-file", credentials.toString());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        listener.close();
+    }
+
+    private BackupStore open(String url) {
+        return new S3BackupStoreProvider().open(URI.create(url), new Settings("s3", settings));
+    }
+
+    private BackupStore open() {
+        return open("s3://bucket/prefix");
+    }
+
+    private static String response(int status, String body) {
+        return response(status, body.length(), body);
+    }
+
+    private static String response(int status, long length, String body) {
+        return "HTTP/1.1 %d X\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(status, length, body);
+    }
+
+    /** Answers one request per connection with the next response, and repeats the last one. */
+    private void serve(String... responses) {
+        Thread.ofPlatform()
+                .daemon()
+                .start(() -> {
+                    for (int i = 0; !listener.isClosed(); i++) {
+                        try (Socket socket = listener.accept()) {
+                            var in =
+                                    new BufferedReader(
+                                            new InputStreamReader(socket.getInputStream(), UTF_8));
+                            var head = new StringBuilder();
+                            for (String line; (line = in.readLine()) != null && !line.isEmpty(); ) {
+                                head.append(line).append('\n');
+                            }
+                            requests.add(head.toString());
+                            String response = responses[Math.min(i, responses.length - 1)];
+                            socket.getOutputStream().write(response.getBytes(UTF_8));
+                            socket.shutdownOutput();
+                            in.skip(Long.MAX_VALUE);
+                        } catch (IOException e) {
+                            // The client or the test has closed the socket.
+                        }
+                    }
+                });
+    }
+
+    @Test
+    void uploadIsNotChunkedAndHasDigest() throws IOException {
+        serve(response(200, ""));
+        try (BackupStore store = open()) {
+            store.put("a/b", "abc".getBytes(UTF_8));
+        }
+        String request = requests.getFirst();
+        assertTrue(request.startsWith("PUT /bucket/prefix/a/b "), request);
+        assertTrue(request.contains("Content-MD5: kAFQmDzST7DWlj99KOF/cg==\n"), request);
+        assertTrue(request.contains("Content-Length: 3\n"), request);
+        assertFalse(request.toLowerCase(Locale.ROOT).contains("chunked"), request);
+    }
+
+    @Test
+    void serverErrorIsRetriedTwice() throws IOException {
+        serve(response(500, ""));
+        try (BackupStore store = open()) {
+            assertThrows(IOException.class, () -> store.delete("object"));
+        }
+        assertEquals(3, requests.size());
+    }
+
+    @Test
+    void truncatedDownloadIsRetried() throws IOException {
+        serve(response(200, 3, "a"), response(200, "abc"));
+        try (BackupStore store = open()) {
+            assertArrayEquals("abc".getBytes(UTF_8), store.get("object").orElseThrow());
+        }
+    }
+
+    @Test
+    void oversizedObjectIsNotDownloaded() throws IOException {
+        serve(response(200, BackupStore.MAX_OBJECT_BYTES + 1L, ""));
+        try (BackupStore store = open()) {
+            Exception e = assertThrows(IOException.class, () -> store.get("object"));
+            assertTrue(e.getMessage().contains("too large"), e::toString);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "<Error><Code>NoSuchBucket</Code></Error>"})
+    void otherNotFoundResponseIsNotAMissingObject(String body) throws IOException {
+        serve(response(404, body));
+        try (BackupStore store = open()) {
+            assertThrows(IOException.class, () -> store.get("object"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "<html><body>Welcome</body></html>",
+                TRUNCATED + "</ListBucketResult>",
+                TRUNCATED + "<NextContinuationToken>same</NextContinuationToken></ListBucketResult>"
+            })
+    void incompleteListingFails(String body) throws IOException {
+        serve(response(200, body));
+        try (BackupStore store = open()) {
+            assertThrows(IOException.class, () -> store.list(""));
+        }
+    }
+
+    @Test
+    void closeAbortsCallInProgress() throws Exception {
+        settings.put("timeout", "1h");
+        BackupStore store = open();
+        var call = new FutureTask<>(() -> store.get("object"));
+        Thread.ofPlatform().daemon().start(call);
+        try (Socket socket = listener.accept()) {
+            assertEquals('G', socket.getInputStream().read());
+            store.close();
+            Exception e = assertThrows(ExecutionException.class, call::get);
+            assertTrue(e.getCause() instanceof IOException, e::toString);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "endpoint, https://id:hunter2@host, without credentials",
+        "endpoint, host:9000, an http or https URL",
+        "credentials-file, /no/such/file, cannot read s3.credentials-file",
+        "ca-file, /no/such/file, cannot read s3.ca-file",
+        "ca-file, /dev/null, must contain PEM certificates"
+    })
+    void invalidSettingIsRejected(String key, String value, String expected) {
+        settings.put(key, value);
+        assertRejected(expected, "s3://bucket");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hunter2", "[other]\naws_secret_access_key=hunter2"})
+    void invalidCredentialsFileIsRejected(String content) throws IOException {
+        Files.writeString(directory.resolve("credentials"), content);
+        assertRejected("it needs the lines [default]", "s3://bucket");
+    }
+
+    @Test
+    void invalidUrlIsRejected() {
+        assertRejected("s3.endpoint", "s3://host:9000/bucket");
+        assertRejected("bucket name", "s3:///prefix");
+        assertRejected(". or ..", "s3://bucket/a/../b");
+    }
+
+    private void assertRejected(String expected, String url) {
+        String message = assertThrows(IllegalArgumentException.class, () -> open(url)).getMessage();
+        assertTrue(message.contains(expected) && !message.contains("hunter2"), message);
+    }
+}

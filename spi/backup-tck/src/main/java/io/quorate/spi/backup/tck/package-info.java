@@ -1,0 +1,2 @@
+/** The contract tests that every backup store must pass. */
+package io.quorate.spi.backup.tck;
