@@ -13,7 +13,10 @@
   <description>Optional backup store for Amazon S3 and compatible services.</description>
 
   <dependencies>
-    <!-- The server provides these four; the plugin must not bundle them. -->
+    <!--
+      The server provides these four; the plugin must not bundle them. The exclusions below keep them out when the plugin
+      is installed from a Maven repository, where these declarations have no effect.
+    -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-backup</artifactId>
@@ -42,6 +45,14 @@
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+        </exclusion>
       </exclusions>
     </dependency>
     <!-- For web identity and assumed roles. -->
@@ -53,12 +64,30 @@
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+        </exclusion>
       </exclusions>
     </dependency>
     <!-- The smaller client on HttpURLConnection has no timeout for writes. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>apache5-client</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.httpcomponents.core5</groupId>
+          <artifactId>httpcore5</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
