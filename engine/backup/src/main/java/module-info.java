@@ -10,4 +10,5 @@ module io.quorate.engine.backup {
 
     exports io.quorate.engine.backup.catalog;
     exports io.quorate.engine.backup.format;
+    exports io.quorate.engine.backup.restore;
 }

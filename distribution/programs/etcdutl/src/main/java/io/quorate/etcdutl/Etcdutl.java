@@ -29,6 +29,7 @@ final class Etcdutl {
                                 "An administrative command line tool for etcd3.",
                                 "",
                                 BackupCommand.command(installation),
+                                BackupsCommands.command(installation),
                                 CompletionCommand.command(),
                                 DefragCommand.command(installation),
                                 HashKvCommand.command(installation),

@@ -21,6 +21,11 @@ final class OfflineErrors {
         void run() throws IOException;
     }
 
+    /** An operation on files that has a result. */
+    interface Call<T> {
+        T call() throws IOException;
+    }
+
     /** Runs a task. I/O, storage, configuration and request errors exit with code 1. */
     static void runAndTranslate(Task task) {
         runAndTranslate("stat", task);
@@ -32,8 +37,22 @@ final class OfflineErrors {
      * @param syscall the system call that etcd names in its message for a missing file
      */
     static void runAndTranslate(String syscall, Task task) {
+        callAndTranslate(
+                syscall,
+                () -> {
+                    task.run();
+                    return task;
+                });
+    }
+
+    /** Like {@link #runAndTranslate(Task)}, and returns the result. */
+    static <T> T callAndTranslate(Call<T> call) {
+        return callAndTranslate("open", call);
+    }
+
+    private static <T> T callAndTranslate(String syscall, Call<T> call) {
         try {
-            task.run();
+            return call.call();
         } catch (IOException | UncheckedIOException e) {
             throw Etcdutl.errorExit(describeFailure(e, syscall));
         } catch (EtcdException e) {

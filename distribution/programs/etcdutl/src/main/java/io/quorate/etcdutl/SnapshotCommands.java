@@ -9,10 +9,12 @@ import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.SnapshotStatus;
+import io.quorate.engine.server.offline.RestoredMember;
 import io.quorate.engine.server.offline.SnapshotRestore;
 
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 
 /** The {@code snapshot status} and {@code snapshot restore} commands. */
@@ -27,6 +29,18 @@ final class SnapshotCommands {
     private static final String MEMORY_MAP_SIZE = "initial-memory-map-size";
     private static final String BUMP_REVISION = "bump-revision";
     private static final String MARK_COMPACTED = "mark-compacted";
+
+    /** The flags of a restore that apply only if it creates a data directory. */
+    static final List<String> MEMBER_FLAGS =
+            List.of(
+                    DATA_DIR,
+                    WAL_DIR,
+                    INITIAL_CLUSTER,
+                    INITIAL_CLUSTER_TOKEN,
+                    PEER_URLS,
+                    NAME,
+                    BUMP_REVISION,
+                    MARK_COMPACTED);
 
     private SnapshotCommands() {}
 
@@ -47,6 +61,12 @@ final class SnapshotCommands {
                 "restore <filename> --data-dir {output dir} [options]",
                 "Restores an etcd member snapshot to an etcd directory",
                 invocation -> restore(invocation, installation),
+                restoreFlags(installation).toArray(Flag[]::new));
+    }
+
+    /** Returns the flags of {@code snapshot restore}. */
+    static List<Flag> restoreFlags(Installation installation) {
+        return List.of(
                 Flag.string(DATA_DIR, "Path to the output data directory"),
                 Flag.string(WAL_DIR, "Path to the WAL directory (use --data-dir if none given)"),
                 Flag.of(
@@ -109,6 +129,18 @@ final class SnapshotCommands {
         if (invocation.arguments().size() != 1) {
             throw ExitException.badArguments("snapshot restore requires exactly one argument");
         }
+        var request =
+                new SnapshotRestore.Request(
+                        toPath(invocation.arguments().getFirst()),
+                        flags.getBoolean(SKIP_HASH_CHECK),
+                        restoredMember(flags, installation));
+        ConsoleLog log =
+                new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "snapshot/restore");
+        OfflineErrors.runAndTranslate("open", () -> SnapshotRestore.run(request, log));
+    }
+
+    /** Returns the member that the flags of {@link #restoreFlags} describe. */
+    static RestoredMember restoredMember(FlagValues flags, Installation installation) {
         long revisionBump = flags.getLong(BUMP_REVISION);
         if ((revisionBump != 0) != flags.getBoolean(MARK_COMPACTED)) {
             throw ExitException.badArguments("--mark-compacted required if --revision-bump > 0");
@@ -119,24 +151,18 @@ final class SnapshotCommands {
         }
         String name = stringFlag(flags, NAME);
         String dataDir = stringFlag(flags, DATA_DIR);
-        SnapshotRestore.Request request =
-                new SnapshotRestore.Request(
-                        toPath(invocation.arguments().getFirst()),
-                        flags.getBoolean(SKIP_HASH_CHECK),
-                        revisionBump,
-                        name,
-                        stringFlag(flags, PEER_URLS),
-                        stringFlag(flags, INITIAL_CLUSTER),
-                        stringFlag(flags, INITIAL_CLUSTER_TOKEN),
-                        Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir),
-                        optionalPath(flags, WAL_DIR),
-                        StorageFlags.forNewData(flags, installation));
-        ConsoleLog log =
-                new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "snapshot/restore");
-        OfflineErrors.runAndTranslate("open", () -> SnapshotRestore.run(request, log));
+        return new RestoredMember(
+                revisionBump,
+                name,
+                stringFlag(flags, PEER_URLS),
+                stringFlag(flags, INITIAL_CLUSTER),
+                stringFlag(flags, INITIAL_CLUSTER_TOKEN),
+                Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir),
+                optionalPath(flags, WAL_DIR),
+                StorageFlags.forNewData(flags, installation));
     }
 
-    private static String stringFlag(FlagValues flags, String name) {
+    static String stringFlag(FlagValues flags, String name) {
         return Latin1Strings.decodeUtf8(flags.getString(name));
     }
 

@@ -135,6 +135,17 @@ final class StorageFlags {
                 pluginsDirectory(flags, installation));
     }
 
+    /** Like {@link #forExistingData}, with the decorator that reads encrypted backups. */
+    static ServerConfig.Storage forBackups(FlagValues flags, Installation installation) {
+        return new ServerConfig.Storage(
+                DEFAULT_PLUGIN,
+                DEFAULT_PLUGIN,
+                settings(flags, installation),
+                pluginsDirectory(flags, installation),
+                List.of(),
+                Latin1Strings.decodeUtf8(flags.getString(DECORATOR_FLAG)));
+    }
+
     /** Warns on standard error if the state store of a stopped member may be behind its log. */
     static void warnIfStale(
             Path dataDir, OfflineState state, Invocation invocation, Installation installation)
@@ -179,15 +190,23 @@ final class StorageFlags {
 
     /** Groups {@code PLUGIN.NAME=VALUE} entries by plugin. The last value of a setting wins. */
     private static Map<String, Map<String, String>> groupByPlugin(List<String> entries) {
+        return groupByPlugin(
+                entries,
+                entry ->
+                        "--storage-setting must look like PLUGIN.NAME=VALUE, got \""
+                                + entry
+                                + "\"");
+    }
+
+    /** Like {@link #groupByPlugin(List)}, with the error message for a malformed entry. */
+    static Map<String, Map<String, String>> groupByPlugin(
+            List<String> entries, UnaryOperator<String> error) {
         Map<String, Map<String, String>> settings = new HashMap<>();
         for (String entry : entries) {
             int equalsIndex = entry.indexOf('=');
             int dotIndex = entry.indexOf('.');
             if (equalsIndex < 0 || dotIndex < 1 || dotIndex > equalsIndex) {
-                throw ExitException.badArguments(
-                        "--storage-setting must look like PLUGIN.NAME=VALUE, got \""
-                                + entry
-                                + "\"");
+                throw ExitException.badArguments(error.apply(entry));
             }
             settings.computeIfAbsent(entry.substring(0, dotIndex), plugin -> new HashMap<>())
                     .put(

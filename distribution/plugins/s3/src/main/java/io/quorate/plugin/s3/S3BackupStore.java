@@ -200,8 +200,9 @@ final class S3BackupStore implements BackupStore {
 
     private static String advice(Exception e) {
         if (e instanceof NoSuchBucketException) return "; create the bucket, or correct the URL";
-        if (e.getCause() instanceof SSLHandshakeException)
+        if (e.getCause() instanceof SSLHandshakeException) {
             return "; check s3.endpoint and s3.ca-file";
+        }
         if (e instanceof S3Exception response) {
             return switch (response.statusCode()) {
                 case 301 -> "; check s3.region";

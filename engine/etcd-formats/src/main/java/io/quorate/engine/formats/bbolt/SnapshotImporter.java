@@ -9,6 +9,7 @@ import io.quorate.engine.v2store.V2RecordSink;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StorageException;
 
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -40,7 +42,7 @@ public final class SnapshotImporter {
     private static final Set<String> EXCLUDED_META_KEYS =
             Set.of("confState", "consistent_index", "storageVersion", "term");
 
-    private final BoltFile file;
+    private final Function<Keyspace, Cursor> source;
     private final List<Member> members;
     private final OptionalLong bumpedRevision;
     private final Optional<V2Store> v2Store;
@@ -54,15 +56,41 @@ public final class SnapshotImporter {
      *     in the file. It is marked as compacted, so that watchers of the old cluster learn that
      *     they have missed events
      * @param v2Store the v2 store if the file does not contain it, or empty to use the file's
-     * @throws StorageException.IncompatibleFormatException if a newer etcd wrote the file
+     * @throws StorageException.IncompatibleFormatException if a newer etcd wrote the file, or it
+     *     has buckets that etcd does not use
      */
     public SnapshotImporter(
             BoltFile file,
             List<Member> members,
             OptionalLong bumpedRevision,
             Optional<V2Store> v2Store) {
+        this(
+                keyspace -> file.cursor(utf8(keyspace.name()), null, null),
+                members,
+                bumpedRevision,
+                v2Store);
         requireSupportedVersion(file);
-        this.file = file;
+        rejectUnknownBuckets(file);
+    }
+
+    /**
+     * Creates an importer that reads a state store instead of a snapshot of it. The caller owns the
+     * view, and must keep it open while the importer is in use.
+     */
+    public SnapshotImporter(ReadView view, List<Member> members, OptionalLong bumpedRevision) {
+        this(
+                keyspace -> view.cursor(keyspace, null, null, false),
+                members,
+                bumpedRevision,
+                Optional.empty());
+    }
+
+    private SnapshotImporter(
+            Function<Keyspace, Cursor> source,
+            List<Member> members,
+            OptionalLong bumpedRevision,
+            Optional<V2Store> v2Store) {
+        this.source = source;
         this.members = List.copyOf(members);
         this.bumpedRevision = bumpedRevision;
         this.v2Store = v2Store;
@@ -74,11 +102,8 @@ public final class SnapshotImporter {
      *
      * @throws StorageException.CorruptionException if the file is corrupt; {@link
      *     SnapshotStatus#of} detects that before anything is written
-     * @throws StorageException.IncompatibleFormatException if the file has buckets that etcd does
-     *     not use
      */
     public void importInto(SnapshotInstaller installer) {
-        rejectUnknownBuckets();
         for (Keyspace keyspace : Keyspaces.ALL) {
             if (v2Store.isPresent() && isV2(keyspace)) {
                 if (keyspace.equals(Keyspaces.V2_NODES)) {
@@ -105,7 +130,6 @@ public final class SnapshotImporter {
             SnapshotInstaller installer) {
         var importer =
                 new SnapshotImporter(file, List.of(), OptionalLong.empty(), Optional.empty());
-        importer.rejectUnknownBuckets();
         for (Keyspace keyspace : Keyspaces.ALL) {
             if (v2Store.isPresent() && isV2(keyspace)) {
                 if (keyspace.equals(Keyspaces.V2_NODES)) {
@@ -167,7 +191,7 @@ public final class SnapshotImporter {
      * Rejects a file that has unknown buckets. It may belong to another program, and the data in
      * those buckets would be lost silently.
      */
-    private void rejectUnknownBuckets() {
+    private static void rejectUnknownBuckets(BoltFile file) {
         Set<String> knownBuckets = Set.copyOf(Keyspaces.ALL.stream().map(Keyspace::name).toList());
         for (byte[] bucket : file.bucketNames()) {
             String name = new String(bucket, StandardCharsets.UTF_8);
@@ -226,7 +250,7 @@ public final class SnapshotImporter {
     }
 
     private Cursor cursor(Keyspace keyspace) {
-        return file.cursor(utf8(keyspace.name()), null, null);
+        return source.apply(keyspace);
     }
 
     private static byte[] utf8(String text) {

@@ -46,9 +46,6 @@ public final class LogReplayer {
             for (LogEntry entry : log.read(nextIndex, lastIndex + 1, MAX_READ_BYTES)) {
                 apply(entry, state, filter);
                 nextIndex = entry.index() + 1;
-                if (state.uncommittedHeapBytes() > MAX_UNCOMMITTED_BYTES) {
-                    state.commit(Durability.LAZY).join();
-                }
             }
             state.commit(Durability.LAZY).join();
         }
@@ -75,7 +72,25 @@ public final class LogReplayer {
         return List.copyOf(ForceNewCluster.membersAfterReplay(log, state).values());
     }
 
-    private static void apply(LogEntry logEntry, StateMachine state, Predicate<Command> filter) {
+    /**
+     * Applies the next committed entry. The changes are committed lazily whenever a few megabytes
+     * have accumulated; the caller commits the rest.
+     *
+     * @throws StorageException.CorruptionException if the entry is unknown to this release
+     */
+    public static void apply(LogEntry entry, StateMachine state) {
+        apply(entry, state, command -> true);
+    }
+
+    private static void apply(LogEntry entry, StateMachine state, Predicate<Command> filter) {
+        applyInMemory(entry, state, filter);
+        if (state.uncommittedHeapBytes() > MAX_UNCOMMITTED_BYTES) {
+            state.commit(Durability.LAZY).join();
+        }
+    }
+
+    private static void applyInMemory(
+            LogEntry logEntry, StateMachine state, Predicate<Command> filter) {
         LogPosition position = new LogPosition(logEntry.index(), logEntry.term());
         EntryType type = EntryType.values()[logEntry.type()];
         Entry entry = new Entry(logEntry.term(), logEntry.index(), type, logEntry.data());

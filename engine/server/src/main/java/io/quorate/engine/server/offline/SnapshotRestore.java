@@ -1,9 +1,6 @@
 package io.quorate.engine.server.offline;
 
-import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.MemberUrl;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
@@ -12,31 +9,15 @@ import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.formats.bbolt.SnapshotStatus;
 import io.quorate.engine.formats.datadir.EtcdDataDirectory;
-import io.quorate.engine.node.membership.MemberIds;
-import io.quorate.engine.raft.protocol.EntryType;
-import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.compat.ScratchFile;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
-import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
-import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StagedDataDirectory;
-import io.quorate.engine.server.storage.Stores;
-import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.v2store.V2Store;
-import io.quorate.spi.discovery.InitialCluster;
-import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.LogEntry;
-import io.quorate.spi.storage.LogIdentity;
-import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
-import io.quorate.spi.storage.SnapshotInstaller;
-import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
-import io.quorate.spi.storage.StorageProvider.Part;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -46,7 +27,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -70,9 +50,6 @@ public final class SnapshotRestore {
     /** The default initial cluster, which has a single member. */
     public static final String DEFAULT_CLUSTER = ServerConfig.Bootstrap.DEFAULT_CLUSTER;
 
-    /** The term of the initial membership, as if each member had been added by a log entry. */
-    private static final long FIRST_TERM = 1;
-
     private final Request request;
     private final BiConsumer<String, Map<String, Object>> log;
     private final Path logDir;
@@ -86,20 +63,11 @@ public final class SnapshotRestore {
     }
 
     /**
-     * The restore parameters.
+     * The restore parameters. {@link RestoredMember} describes those that are not listed here.
      *
      * @param snapshot a snapshot file, the data directory of a stopped etcd 2.3 to 3.4, or {@code
      *     member/snap/db} in that of a stopped Quorate member
      * @param skipHashCheck whether to ignore a missing or wrong digest
-     * @param revisionBump the non-negative amount to add to the snapshot's revision; if positive,
-     *     all earlier revisions are marked compacted
-     * @param name the member name
-     * @param peerUrls the member's peer URLs, comma-separated
-     * @param initialCluster all members of the new cluster, as for {@code --initial-cluster}
-     * @param token distinguishes clusters with the same URLs
-     * @param dataDir the data directory to create; must be empty or absent
-     * @param walDir a separate WAL directory, if any; must be absent
-     * @param storage the plugins for the log and the state store
      */
     public record Request(
             Path snapshot,
@@ -111,7 +79,26 @@ public final class SnapshotRestore {
             String token,
             Path dataDir,
             Optional<Path> walDir,
-            ServerConfig.Storage storage) {}
+            ServerConfig.Storage storage) {
+        public Request(Path snapshot, boolean skipHashCheck, RestoredMember member) {
+            this(
+                    snapshot,
+                    skipHashCheck,
+                    member.revisionBump(),
+                    member.name(),
+                    member.peerUrls(),
+                    member.initialCluster(),
+                    member.token(),
+                    member.dataDir(),
+                    member.walDir(),
+                    member.storage());
+        }
+
+        private RestoredMember member() {
+            return new RestoredMember(
+                    revisionBump, name, peerUrls, initialCluster, token, dataDir, walDir, storage);
+        }
+    }
 
     /**
      * Runs the restore.
@@ -129,15 +116,7 @@ public final class SnapshotRestore {
     }
 
     private void run() throws IOException {
-        InitialMembership membership =
-                InitialMembership.of(
-                        InitialCluster.parse(request.initialCluster, request.token), request.name);
-        try {
-            membership.validate(MemberUrl.parseList(request.peerUrls));
-        } catch (InvalidValueException e) {
-            throw new ConfigException(e.getMessage(), e);
-        }
-        List<Member> members = initialMembers(membership);
+        var target = new RestoredMemberWriter(request.member(), log);
         if (Files.isDirectory(request.snapshot)
                 && new MemberLayout(request.snapshot, Optional.empty()).hasQuorateData()) {
             throw new ConfigException(
@@ -145,20 +124,21 @@ public final class SnapshotRestore {
                                     + " --with-v3 --data-dir %1$s --backup-dir %s\"")
                             .formatted(request.snapshot, request.dataDir));
         }
-        checkDirectories();
-        PluginRegistry plugins = loadPlugins();
-        try (var target = StagedDataDirectory.acquire(request.dataDir, request.walDir)) {
+        target.checkDirectories();
+        PluginRegistry plugins = PluginRegistry.load(request.storage.plugins());
+        target.checkPlugins(plugins);
+        try (var staging = StagedDataDirectory.acquire(request.dataDir, request.walDir)) {
             if (EtcdDataDirectory.isEtcdDirectory(request.snapshot)) {
-                restoreFromEtcdDirectory(plugins, target, members);
+                restoreFromEtcdDirectory(plugins, staging, target);
                 return;
             }
             Optional<Path> sourceDir = dataDirWithoutDatabase(request.snapshot);
             try (BoltFile file =
                     sourceDir.isPresent()
-                            ? export(sourceDir.get(), target.scratchPath())
+                            ? export(sourceDir.get(), staging.scratchPath())
                             : BoltFile.open(request.snapshot)) {
                 if (sourceDir.isEmpty()) checkDigest(file);
-                restore(plugins, target, file, members, Optional.empty(), List.of());
+                restore(plugins, staging, file, target, Optional.empty(), List.of());
             }
         }
     }
@@ -202,7 +182,7 @@ public final class SnapshotRestore {
      * of its WAL.
      */
     private void restoreFromEtcdDirectory(
-            PluginRegistry plugins, StagedDataDirectory target, List<Member> members)
+            PluginRegistry plugins, StagedDataDirectory staging, RestoredMemberWriter target)
             throws IOException {
         Path database = request.snapshot.resolve("member").resolve("snap").resolve("db");
         boolean hasDatabase = Files.exists(database);
@@ -225,9 +205,9 @@ public final class SnapshotRestore {
             directory.warnings().forEach(this::logStep);
             restore(
                     plugins,
-                    target,
+                    staging,
                     file,
-                    members,
+                    target,
                     Optional.of(directory.v2Store()),
                     directory.unappliedV3Requests());
         } finally {
@@ -259,92 +239,20 @@ public final class SnapshotRestore {
 
     private void restore(
             PluginRegistry plugins,
-            StagedDataDirectory target,
+            StagedDataDirectory staging,
             BoltFile file,
-            List<Member> members,
+            RestoredMemberWriter target,
             Optional<V2Store> v2Store,
             List<byte[]> unappliedRequests)
             throws IOException {
         SnapshotStatus status = SnapshotStatus.of(file);
         logStep("restoring snapshot");
         SnapshotImporter importer =
-                new SnapshotImporter(file, members, bumpedRevision(status), v2Store);
-        writeStores(plugins, target.begin(), importer, members, unappliedRequests);
-        target.commit();
+                new SnapshotImporter(
+                        file, target.members(), target.bumpedRevision(status.revision()), v2Store);
+        target.writeStores(plugins, staging.begin(), importer, unappliedRequests);
+        staging.commit();
         logStep("restored snapshot");
-    }
-
-    private List<Member> initialMembers(InitialMembership membership) {
-        List<Member> members = MemberIds.initialMembers(membership.peerUrlsByName(), request.token);
-        for (int i = 1; i < members.size(); i++) {
-            long id = members.get(i).id();
-            if (id == members.get(i - 1).id()) {
-                throw new ConfigException(
-                        "member exists with identical ID " + Long.toHexString(id));
-            }
-        }
-        return members;
-    }
-
-    private OptionalLong bumpedRevision(SnapshotStatus status) {
-        if (request.revisionBump == 0) return OptionalLong.empty();
-        long revision = status.revision() + request.revisionBump;
-        if (revision < status.revision()) {
-            throw new ConfigException(
-                    "--bump-revision " + request.revisionBump + " would overflow the revision");
-        }
-        log.accept(
-                "bumping latest revision",
-                LogFields.of(
-                        "latest-revision",
-                        status.revision(),
-                        "bump-amount",
-                        request.revisionBump,
-                        "new-latest-revision",
-                        revision));
-        log.accept("marking revision compacted", LogFields.of("revision", revision));
-        return OptionalLong.of(revision);
-    }
-
-    // ---- checks
-
-    private void checkDirectories() {
-        if (!isDataDirAvailable()) {
-            throw new ConfigException(
-                    "data-dir \"" + request.dataDir + "\" not empty or could not be read");
-        }
-        boolean isRetry = StagedDataDirectory.isIncomplete(request.dataDir);
-        if (request.walDir.isPresent() && Files.exists(logDir) && !isRetry) {
-            throw new ConfigException("wal-dir \"" + logDir + "\" exists");
-        }
-    }
-
-    private boolean isDataDirAvailable() {
-        // Other problems with a retried restore are reported when the target directory is locked.
-        if (StagedDataDirectory.isIncomplete(request.dataDir)) return true;
-        try {
-            return StagedDataDirectory.findNonEmptyTarget(request.dataDir, Optional.empty())
-                    .isEmpty();
-        } catch (ConfigException unreadable) {
-            return false;
-        }
-    }
-
-    private PluginRegistry loadPlugins() {
-        PluginRegistry plugins = PluginRegistry.load(request.storage.plugins());
-        checkDurable(Stores.selectedPlugin(request.storage, plugins, Part.LOG));
-        checkDurable(Stores.selectedPlugin(request.storage, plugins, Part.STATE));
-        Stores.rejectUnselectedDecorator(request.storage, plugins);
-        return plugins;
-    }
-
-    private static void checkDurable(StoragePlugin plugin) {
-        if (plugin.provider().capabilities().durable()) return;
-        throw new ConfigException(
-                "storage plugin \""
-                        + plugin.name()
-                        + "\" does not persist data; choose a durable plugin to restore"
-                        + " into");
     }
 
     private void checkDigest(BoltFile file) {
@@ -373,67 +281,6 @@ public final class SnapshotRestore {
         return Arrays.stream(numbers)
                 .map(String::valueOf)
                 .collect(Collectors.joining(" ", "[", "]"));
-    }
-
-    // ---- writing
-
-    /**
-     * Writes the log and the state store.
-     *
-     * @param unappliedRequests the payloads of log entries that the members have yet to apply
-     */
-    private void writeStores(
-            PluginRegistry plugins,
-            DataDirectory directory,
-            SnapshotImporter importer,
-            List<Member> members,
-            List<byte[]> unappliedRequests) {
-        try (Stores stores =
-                        Stores.open(
-                                request.storage,
-                                directory,
-                                plugins,
-                                MemoryBudget.ofMaxHeap(),
-                                (timing, nanos) -> {},
-                                failure -> {});
-                StateStore state = stores.state();
-                RaftLog log = stores.log()) {
-            long index = members.size();
-            long lastIndex = index + unappliedRequests.size();
-            log.initialize(logIdentity(members));
-            log.append(List.of(), new HardState(FIRST_TERM, 0, 0)).join();
-            log.reset(index, FIRST_TERM);
-            if (!unappliedRequests.isEmpty()) {
-                log.append(
-                                toLogEntries(index, unappliedRequests),
-                                new HardState(FIRST_TERM, 0, lastIndex))
-                        .join();
-            }
-            try (SnapshotInstaller installer =
-                    state.beginInstall(new LogPosition(index, FIRST_TERM))) {
-                importer.importInto(installer);
-                installer.commit();
-            }
-        }
-    }
-
-    private static List<LogEntry> toLogEntries(long baseIndex, List<byte[]> unappliedRequests) {
-        List<LogEntry> entries = new ArrayList<>();
-        for (byte[] request : unappliedRequests) {
-            long index = baseIndex + 1 + entries.size();
-            entries.add(new LogEntry(index, FIRST_TERM, EntryType.NORMAL.ordinal(), request));
-        }
-        return entries;
-    }
-
-    private LogIdentity logIdentity(List<Member> members) {
-        Member self =
-                members.stream()
-                        .filter(member -> member.name().equals(request.name))
-                        .findFirst()
-                        .orElseThrow();
-        return new LogIdentity(
-                MemberIds.clusterId(members.stream().map(Member::id).toList()), self.id());
     }
 
     private void logStep(String message) {

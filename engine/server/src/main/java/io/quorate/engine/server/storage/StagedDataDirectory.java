@@ -32,6 +32,7 @@ public final class StagedDataDirectory implements AutoCloseable {
     static final String STAGING_DIR_NAME = "member.incomplete";
 
     private static final String LOCK_FILE_NAME = "LOCK";
+    private static final String WORK_DIR_NAME = "work";
     private static final String TOKEN_FILE_PREFIX = "incomplete-";
 
     private final Path dataDir;
@@ -46,6 +47,7 @@ public final class StagedDataDirectory implements AutoCloseable {
     private AutoCloseable lock;
 
     private boolean writingStarted; // this command or an earlier one has started writing
+    private boolean hasWorkDir;
     private boolean committed;
 
     private StagedDataDirectory(Path dataDir, Optional<Path> walDir) {
@@ -156,6 +158,22 @@ public final class StagedDataDirectory implements AutoCloseable {
     }
 
     /**
+     * Returns an empty directory for temporary data that is still needed after {@link #begin}.
+     * {@link #commit} or {@link #close} deletes it.
+     */
+    public Path createWorkDirectory() throws IOException {
+        // An earlier command may have left a whole copy, whose space is needed now.
+        discardIncompleteData();
+        hasWorkDir = true;
+        return Files.createDirectory(stagingDir.resolve(WORK_DIR_NAME));
+    }
+
+    private void deleteWorkDirectory() throws IOException {
+        hasWorkDir = false;
+        DurableFiles.deleteTree(stagingDir.resolve(WORK_DIR_NAME));
+    }
+
+    /**
      * Discards the leftovers of an earlier command and creates empty log and state directories.
      * After this call, a failure leaves the target in a state in which no member can start.
      */
@@ -187,6 +205,7 @@ public final class StagedDataDirectory implements AutoCloseable {
 
     /** Publishes the data directory atomically and durably. Both stores must be closed. */
     public void commit() throws IOException {
+        deleteWorkDirectory();
         EtcdGuard.create(stagingDir.resolve("snap").resolve(EtcdGuard.SNAP_NAME));
         EtcdGuard.create(stagingDir.resolve("wal").resolve(EtcdGuard.NAME));
         if (hasSeparateLogDir) EtcdGuard.create(logDir.resolve(EtcdGuard.NAME));
@@ -202,6 +221,7 @@ public final class StagedDataDirectory implements AutoCloseable {
     private void discardIncompleteData() throws IOException {
         for (String name : DataDirectory.listNamesExceptLostAndFound(stagingDir)) {
             if (name.equals(LOCK_FILE_NAME) || name.equals(tokenFileName)) continue;
+            if (hasWorkDir && name.equals(WORK_DIR_NAME)) continue;
             DurableFiles.deleteTree(stagingDir.resolve(name));
         }
         if (!ownsLogDir()) return;
@@ -217,6 +237,7 @@ public final class StagedDataDirectory implements AutoCloseable {
             // The rename may have happened even if the commit failed afterwards.
             if (committed || !Files.exists(stagingDir)) return;
             if (writingStarted) {
+                deleteWorkDirectory();
                 discardIncompleteData();
             } else {
                 DurableFiles.deleteTree(stagingDir);

@@ -1,0 +1,27 @@
+package io.quorate.engine.backup.restore;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Collects the first few descriptions of damage, and counts the others. Not thread-safe. */
+final class Problems {
+    private final int limit;
+    private final List<String> messages = new ArrayList<>();
+    private long omitted;
+
+    Problems(int limit) {
+        this.limit = limit;
+    }
+
+    void add(String message) {
+        if (messages.contains(message)) return;
+        if (messages.size() < limit) messages.add(message);
+        else omitted++;
+    }
+
+    List<String> toList() {
+        List<String> all = new ArrayList<>(messages);
+        if (omitted > 0) all.add("and " + omitted + " more");
+        return all;
+    }
+}

@@ -1,0 +1,84 @@
+package io.quorate.engine.backup.restore;
+
+import io.quorate.engine.node.apply.LogReplayer;
+import io.quorate.engine.state.HeapGuard;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStore.Durability;
+
+import java.util.List;
+
+/** The state machine that a restore replays into. It is never synced. Not thread-safe. */
+final class ScratchState implements AutoCloseable {
+    private static final int COMPACTION_STEP_RECORDS = 10_000;
+
+    /** The approximate size of an entry in the key index. */
+    private static final int ENTRY_OVERHEAD_BYTES = 128;
+
+    private static final long MIN_BYTES_BETWEEN_COMPACTIONS = 16 << 20;
+
+    /**
+     * A state without compacted history, which therefore depends only on the log.
+     *
+     * @param view must be closed by the caller
+     */
+    record Frozen(ReadView view, long revision, List<Alarm> alarms) {}
+
+    private final StateMachine state;
+    private long bytesSinceCompaction;
+
+    ScratchState(StateStore store) {
+        this.state = StateMachine.open(store);
+    }
+
+    long revision() {
+        return state.revision();
+    }
+
+    long index() {
+        return state.applied().index();
+    }
+
+    void apply(LogEntry entry) {
+        LogReplayer.apply(entry, state);
+        bytesSinceCompaction += entry.data().length + ENTRY_OVERHEAD_BYTES;
+    }
+
+    /**
+     * Keeps the memory and the disk space near those that the cluster needed. A compaction scans
+     * the whole store, so it waits until the store may have grown by a quarter.
+     *
+     * @throws io.quorate.spi.storage.StorageException.FatalException if the heap is almost full
+     */
+    void reclaim() {
+        if (state.isCompactionPending()
+                && bytesSinceCompaction
+                        > Math.max(MIN_BYTES_BETWEEN_COMPACTIONS, state.sizeInUse() / 4)) {
+            compactAndCommit();
+        }
+        HeapGuard.check();
+    }
+
+    /** Returns the current state, which later entries do not affect. */
+    Frozen freeze() {
+        compactAndCommit();
+        return new Frozen(state.view(), state.revision(), state.alarms());
+    }
+
+    private void compactAndCommit() {
+        state.commit(Durability.LAZY).join();
+        while (state.isCompactionPending()) {
+            state.compactStep(COMPACTION_STEP_RECORDS);
+            state.commit(Durability.LAZY).join();
+            bytesSinceCompaction = 0;
+        }
+    }
+
+    @Override
+    public void close() {
+        state.close();
+    }
+}

@@ -1,0 +1,160 @@
+package io.quorate.engine.backup.restore;
+
+import io.quorate.engine.backup.catalog.Catalog;
+import io.quorate.engine.backup.catalog.Generation;
+import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.format.BackupReader;
+import io.quorate.engine.backup.format.LogPoint;
+import io.quorate.engine.backup.format.Manifest;
+import io.quorate.engine.backup.restore.HistoryIndex.Range;
+import io.quorate.engine.backup.restore.HistoryIndex.Snapshot;
+import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.SnapshotInstaller;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Downloads the snapshots and the log of a history, and checks that they are intact and belong
+ * together. The entries are not applied, so this needs little memory and no disk space.
+ */
+public final class Verifier {
+    private static final int MAX_PROBLEMS = 100;
+    private static final String SNAPSHOTS = "verifying snapshots";
+    private static final String SEGMENTS = "verifying log";
+
+    /**
+     * The condition of a history.
+     *
+     * @param ranges what can be restored, oldest first
+     * @param problems the damage; empty if there is none
+     * @param warnings what an interrupted upload or an outage has left behind
+     */
+    public record Report(
+            HistoryIndex index, List<Range> ranges, List<String> problems, List<String> warnings) {}
+
+    private record IntactSnapshot(Generation generation, LogPoint point) {}
+
+    private final HistoryIndex index;
+    private final ProgressListener progress;
+    private final Problems problems = new Problems(MAX_PROBLEMS);
+    private final Problems warnings = new Problems(MAX_PROBLEMS);
+    private final Deque<IntactSnapshot> snapshots = new ArrayDeque<>();
+    private final List<Range> ranges = new ArrayList<>();
+
+    /** The snapshot from which the log has been followed, or empty after a hole. */
+    private Optional<Stamp> rangeStart = Optional.empty();
+
+    private Verifier(HistoryIndex index, ProgressListener progress) {
+        this.index = index;
+        this.progress = progress;
+    }
+
+    /**
+     * Verifies a history.
+     *
+     * @throws RestoreException if the store fails
+     */
+    public static Report verify(
+            Catalog catalog, BackupReader reader, HistoryIndex index, ProgressListener progress)
+            throws IOException {
+        var verifier = new Verifier(index, progress);
+        verifier.verifySnapshots(reader);
+        if (verifier.snapshots.isEmpty()) verifier.problems.add("there is no usable snapshot");
+        else verifier.verifyLog(catalog, reader);
+        return new Report(
+                index, verifier.ranges, verifier.problems.toList(), verifier.warnings.toList());
+    }
+
+    private void verifySnapshots(BackupReader reader) throws IOException {
+        List<Snapshot> all = index.snapshots();
+        for (int i = 0; i < all.size(); i++) {
+            Snapshot snapshot = all.get(i);
+            int done = i;
+            if (snapshot.manifest().isEmpty()) {
+                warnings.add(SnapshotLoader.describeIncomplete(snapshot.generation()));
+                continue;
+            }
+            try {
+                Manifest manifest =
+                        SnapshotLoader.load(
+                                reader,
+                                snapshot.manifest().get(),
+                                position -> new DiscardingInstaller(),
+                                part -> progress.onProgress(SNAPSHOTS, (done + part) / all.size()));
+                snapshots.add(new IntactSnapshot(snapshot.generation(), manifest.point()));
+            } catch (UnusableObjectException e) {
+                problems.add(e.problem());
+            }
+        }
+        progress.onProgress(SNAPSHOTS, 1);
+    }
+
+    private void verifyLog(Catalog catalog, BackupReader reader) throws IOException {
+        IntactSnapshot first = snapshots.getFirst();
+        long from = first.point().index();
+        long end = index.last().index();
+        try (var chain =
+                new LogChain(catalog, reader, index, first.generation(), first.point(), problems)) {
+            while (!snapshots.isEmpty() || chain.point().index() < end) {
+                long goal = snapshots.isEmpty() ? end : snapshots.getFirst().point().index();
+                if (chain.point().index() == goal) passSnapshot(chain, snapshots.removeFirst());
+                else if (chain.next(goal).isEmpty()) skipHole(chain, goal);
+                progress.onProgress(SEGMENTS, (chain.point().index() - from) / (end - from + 1.0));
+            }
+            if (rangeStart.isEmpty()) {
+                problems.add("the latest revision is not restorable" + lastRestorable());
+            }
+            endRange(chain);
+        }
+        progress.onProgress(SEGMENTS, 1);
+    }
+
+    private void passSnapshot(LogChain chain, IntactSnapshot snapshot) {
+        Stamp stamp = snapshot.generation().stamp();
+        if (rangeStart.isPresent()) {
+            if (chain.point().isCompatibleWith(snapshot.point())) return;
+            problems.add(
+                    "the snapshot in %s does not match the log before it"
+                            .formatted(snapshot.generation().path()));
+            endRange(chain);
+        }
+        chain.skipTo(snapshot.point(), stamp);
+        rangeStart = Optional.of(stamp);
+    }
+
+    /** Reports why the chain has stopped, and continues with the next segment or at an index. */
+    private void skipHole(LogChain chain, long goal) throws IOException {
+        if (chain.isAtRecordedGap()) warnings.add(chain.describeStop());
+        else problems.add(chain.describeStop());
+        endRange(chain);
+        long next =
+                Math.max(chain.indexBeforeNextSegment().orElse(goal), chain.point().index() + 1);
+        chain.skipTo(new LogPoint(Math.min(next, goal), LogPoint.UNKNOWN), chain.stamp());
+    }
+
+    private void endRange(LogChain chain) {
+        rangeStart.ifPresent(first -> ranges.add(new Range(first, chain.stamp())));
+        rangeStart = Optional.empty();
+    }
+
+    private String lastRestorable() {
+        return "; the last restorable revision is " + ranges.getLast().lastRevision();
+    }
+
+    /** Accepts a snapshot without storing it. */
+    private static final class DiscardingInstaller implements SnapshotInstaller {
+        @Override
+        public void put(Keyspace keyspace, byte[] key, byte[] value) {}
+
+        @Override
+        public void commit() {}
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,200 @@
+package io.quorate.engine.server.offline;
+
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.formats.bbolt.SnapshotImporter;
+import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.StagedDataDirectory;
+import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.discovery.InitialCluster;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StorageProvider.Part;
+
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+
+/** Validates a {@link RestoredMember}, and writes its log and its state store. */
+final class RestoredMemberWriter {
+    /** The term of the initial membership, as if each member had been added by a log entry. */
+    private static final long FIRST_TERM = 1;
+
+    private final RestoredMember request;
+    private final BiConsumer<String, Map<String, Object>> log;
+    private final List<Member> members;
+
+    /**
+     * Derives the membership.
+     *
+     * @throws ConfigException if it is invalid
+     */
+    RestoredMemberWriter(RestoredMember request, BiConsumer<String, Map<String, Object>> log) {
+        this.request = request;
+        this.log = log;
+        InitialMembership membership =
+                InitialMembership.of(
+                        InitialCluster.parse(request.initialCluster(), request.token()),
+                        request.name());
+        try {
+            membership.validate(MemberUrl.parseList(request.peerUrls()));
+        } catch (InvalidValueException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+        this.members = initialMembers(membership);
+    }
+
+    private List<Member> initialMembers(InitialMembership membership) {
+        List<Member> members =
+                MemberIds.initialMembers(membership.peerUrlsByName(), request.token());
+        for (int i = 1; i < members.size(); i++) {
+            long id = members.get(i).id();
+            if (id == members.get(i - 1).id()) {
+                throw new ConfigException(
+                        "member exists with identical ID " + Long.toHexString(id));
+            }
+        }
+        return members;
+    }
+
+    /** Returns the members of the new cluster. */
+    List<Member> members() {
+        return members;
+    }
+
+    /** Returns the revision at which the new cluster starts, if it is not the restored one. */
+    OptionalLong bumpedRevision(long restoredRevision) {
+        if (request.revisionBump() == 0) return OptionalLong.empty();
+        long revision = restoredRevision + request.revisionBump();
+        if (revision < restoredRevision) {
+            throw new ConfigException(
+                    "--bump-revision " + request.revisionBump() + " would overflow the revision");
+        }
+        log.accept(
+                "bumping latest revision",
+                LogFields.of(
+                        "latest-revision",
+                        restoredRevision,
+                        "bump-amount",
+                        request.revisionBump(),
+                        "new-latest-revision",
+                        revision));
+        log.accept("marking revision compacted", LogFields.of("revision", revision));
+        return OptionalLong.of(revision);
+    }
+
+    /** Throws {@link ConfigException} if the data directory or the WAL directory is in use. */
+    void checkDirectories() {
+        if (!isDataDirAvailable()) {
+            throw new ConfigException(
+                    "data-dir \"" + request.dataDir() + "\" not empty or could not be read");
+        }
+        boolean isRetry = StagedDataDirectory.isIncomplete(request.dataDir());
+        if (request.walDir().isPresent() && Files.exists(request.walDir().get()) && !isRetry) {
+            throw new ConfigException("wal-dir \"" + request.walDir().get() + "\" exists");
+        }
+    }
+
+    private boolean isDataDirAvailable() {
+        // Other problems with a retried restore are reported when the target directory is locked.
+        if (StagedDataDirectory.isIncomplete(request.dataDir())) return true;
+        try {
+            return StagedDataDirectory.findNonEmptyTarget(request.dataDir(), Optional.empty())
+                    .isEmpty();
+        } catch (ConfigException unreadable) {
+            return false;
+        }
+    }
+
+    /** Throws {@link ConfigException} if the selected plugins cannot be restored into. */
+    void checkPlugins(PluginRegistry plugins) {
+        checkDurable(Stores.selectedPlugin(request.storage(), plugins, Part.LOG));
+        checkDurable(Stores.selectedPlugin(request.storage(), plugins, Part.STATE));
+        Stores.rejectUnusedSettings(request.storage(), plugins);
+    }
+
+    private static void checkDurable(StoragePlugin plugin) {
+        if (plugin.provider().capabilities().durable()) return;
+        throw new ConfigException(
+                "storage plugin \""
+                        + plugin.name()
+                        + "\" does not persist data; choose a durable plugin to restore"
+                        + " into");
+    }
+
+    /**
+     * Writes the log and the state store.
+     *
+     * @param unappliedRequests the payloads of log entries that the members have yet to apply
+     */
+    void writeStores(
+            PluginRegistry plugins,
+            DataDirectory directory,
+            SnapshotImporter importer,
+            List<byte[]> unappliedRequests) {
+        try (Stores stores =
+                        Stores.open(
+                                request.storage(),
+                                directory,
+                                plugins,
+                                MemoryBudget.ofMaxHeap(),
+                                (timing, nanos) -> {},
+                                failure -> {});
+                StateStore state = stores.state();
+                RaftLog log = stores.log()) {
+            long index = members.size();
+            long lastIndex = index + unappliedRequests.size();
+            log.initialize(logIdentity());
+            log.append(List.of(), new HardState(FIRST_TERM, 0, 0)).join();
+            log.reset(index, FIRST_TERM);
+            if (!unappliedRequests.isEmpty()) {
+                log.append(
+                                toLogEntries(index, unappliedRequests),
+                                new HardState(FIRST_TERM, 0, lastIndex))
+                        .join();
+            }
+            try (SnapshotInstaller installer =
+                    state.beginInstall(new LogPosition(index, FIRST_TERM))) {
+                importer.importInto(installer);
+                installer.commit();
+            }
+        }
+    }
+
+    private static List<LogEntry> toLogEntries(long baseIndex, List<byte[]> unappliedRequests) {
+        List<LogEntry> entries = new ArrayList<>();
+        for (byte[] request : unappliedRequests) {
+            long index = baseIndex + 1 + entries.size();
+            entries.add(new LogEntry(index, FIRST_TERM, EntryType.NORMAL.ordinal(), request));
+        }
+        return entries;
+    }
+
+    private LogIdentity logIdentity() {
+        Member self =
+                members.stream()
+                        .filter(member -> member.name().equals(request.name()))
+                        .findFirst()
+                        .orElseThrow();
+        return new LogIdentity(
+                MemberIds.clusterId(members.stream().map(Member::id).toList()), self.id());
+    }
+}

@@ -1,0 +1,109 @@
+package io.quorate.engine.server.offline;
+
+import io.quorate.api.common.DurableFiles;
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.engine.formats.bbolt.BoltWriter;
+import io.quorate.engine.formats.bbolt.SnapshotExporter;
+import io.quorate.spi.storage.DirectoryLock;
+import io.quorate.spi.storage.NioFileIo;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.DigestOutputStream;
+
+/**
+ * A snapshot file that appears atomically. It is written in the directory {@code FILE.incomplete},
+ * which the next command with the same target reuses if this one is killed. Not thread-safe.
+ */
+final class StagedSnapshotFile implements AutoCloseable {
+    private static final int BUFFER_BYTES = 1 << 20;
+
+    private final Path file;
+    private final Path stagingDir;
+    private final Path stagedFile;
+    private final Path workDir;
+    private final Path lockFile;
+    private final AutoCloseable lock;
+
+    /**
+     * Locks the target.
+     *
+     * @throws ConfigException if the file exists, or another command is writing it
+     */
+    StagedSnapshotFile(Path file) throws IOException {
+        this.file = file;
+        this.stagingDir = file.resolveSibling(file.getFileName() + ".incomplete");
+        this.stagedFile = stagingDir.resolve("db");
+        this.workDir = stagingDir.resolve("work");
+        this.lockFile = stagingDir.resolve("LOCK");
+        requireAbsent();
+        DurableFiles.createDirectories(stagingDir, permissions("rwx------"));
+        try {
+            this.lock = new NioFileIo().lock(lockFile);
+        } catch (StorageException.LockedException e) {
+            throw new ConfigException(
+                    "another command is writing " + file + "; wait for it to finish, or stop it",
+                    e);
+        }
+    }
+
+    private static FileAttribute<?> permissions(String mode) {
+        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode));
+    }
+
+    private void requireAbsent() {
+        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw new ConfigException(file + " exists; remove it, or choose another file");
+        }
+    }
+
+    /** Returns an empty directory for temporary data, which {@link #close} deletes. */
+    Path createWorkDirectory() throws IOException {
+        discardTemporaryData();
+        return Files.createDirectory(workDir);
+    }
+
+    /** Writes a state with its digest, as {@code etcdctl snapshot save} does. Durable on return. */
+    void write(ReadView view) throws IOException {
+        BoltWriter writer = BoltWriter.plan(new SnapshotExporter(view));
+        Files.createFile(stagedFile, permissions("rw-------"));
+        try (OutputStream out =
+                new BufferedOutputStream(Files.newOutputStream(stagedFile), BUFFER_BYTES)) {
+            var digesting = new DigestOutputStream(out, BoltFile.sha256());
+            writer.writeTo(digesting);
+            out.write(digesting.getMessageDigest().digest());
+        } catch (IOException e) {
+            throw StorageException.of("cannot write " + file, e);
+        }
+        requireAbsent();
+        DurableFiles.publish(stagedFile, file);
+    }
+
+    private void discardTemporaryData() throws IOException {
+        DurableFiles.deleteTree(workDir);
+        Files.deleteIfExists(stagedFile);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try {
+            discardTemporaryData();
+            Files.deleteIfExists(lockFile);
+            Files.deleteIfExists(stagingDir);
+        } catch (DirectoryNotEmptyException e) {
+            // The remaining files were not written by this class.
+        } finally {
+            DirectoryLock.release(lock);
+        }
+    }
+}
