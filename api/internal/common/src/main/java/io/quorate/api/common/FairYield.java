@@ -4,7 +4,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Lets other virtual threads run during a long computation. Thread-safe.
+ * Lets other virtual threads run during a long computation. An instance belongs to one computation,
+ * and is not thread-safe.
  *
  * <p>Virtual threads are not preempted, and {@link Thread#yield} is not enough: a carrier of the
  * JDK's scheduler takes tasks from the same queue until that queue is empty. A few threads that
@@ -20,7 +21,20 @@ public final class FairYield {
 
     private static final ReentrantLock TURN = new ReentrantLock(true);
 
-    private FairYield() {}
+    private static final long TIME_SLICE_NANOS = 2_000_000;
+
+    private long sliceStartNanos = System.nanoTime();
+
+    /** Starts the first time slice of a computation. */
+    public FairYield() {}
+
+    /** Calls {@link #yieldCarrier} if the computation has run for 2 ms. Cheap enough for loops. */
+    public void yieldIfDue() {
+        if (System.nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {
+            yieldCarrier();
+            sliceStartNanos = System.nanoTime();
+        }
+    }
 
     /**
      * Gives up the carrier, or does nothing on a platform thread. Takes about 0.1 ms if nothing

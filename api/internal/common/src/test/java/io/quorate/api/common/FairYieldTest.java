@@ -23,9 +23,10 @@ final class FairYieldTest {
                 for (int i = 0; i < COMPUTATIONS; i++) {
                     threads.execute(() -> {
                         computing.countDown();
+                        var fairYield = new FairYield();
                         while (!done.get()) {
                             var _ = BigInteger.TEN.pow(5_000);
-                            FairYield.yieldCarrier();
+                            fairYield.yieldIfDue();
                         }
                     });
                 }

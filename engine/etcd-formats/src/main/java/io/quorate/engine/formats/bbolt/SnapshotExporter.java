@@ -1,5 +1,6 @@
 package io.quorate.engine.formats.bbolt;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
@@ -103,8 +104,12 @@ public final class SnapshotExporter implements BoltContent {
     }
 
     private void writeTo(Keyspace keyspace, Sink sink) throws IOException {
+        var fairYield = new FairYield();
         try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
-            while (cursor.next()) sink.put(cursor);
+            while (cursor.next()) {
+                sink.put(cursor);
+                fairYield.yieldIfDue();
+            }
         }
     }
 

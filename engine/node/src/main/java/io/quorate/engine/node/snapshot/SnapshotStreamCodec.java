@@ -1,5 +1,6 @@
 package io.quorate.engine.node.snapshot;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -59,6 +60,7 @@ public final class SnapshotStreamCodec {
     public static void write(ReadView view, OutputStream target) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
         long recordCount = 0;
+        var fairYield = new FairYield();
         for (Keyspace keyspace : Keyspaces.ALL) {
             try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                 while (cursor.next()) {
@@ -66,6 +68,7 @@ public final class SnapshotStreamCodec {
                     write(out, cursor.key());
                     write(out, cursor.value());
                     recordCount++;
+                    fairYield.yieldIfDue();
                 }
             }
         }

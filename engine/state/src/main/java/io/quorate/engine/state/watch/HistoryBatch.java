@@ -20,10 +20,10 @@ final class HistoryBatch {
     static final long MAX_HELD_BYTES = 2 * MAX_BYTES;
 
     /**
-     * A batch ends after this many scanned events, even without matches, so that the consumer can
-     * do other work.
+     * A batch ends after scanning events of this size, even without matches, so that the consumer
+     * can do other work.
      */
-    private static final int MAX_SCANNED_EVENTS = 50_000;
+    private static final long MAX_SCANNED_BYTES = 2 << 20;
 
     List<PendingEvents> messages = List.of();
 
@@ -40,7 +40,7 @@ final class HistoryBatch {
     private long scannedRevision;
     private long matchedRevision;
     private int matchedRevisionCount;
-    private int scannedEventCount;
+    private long scannedBytes;
     private long eventBytes;
 
     private HistoryBatch(long compactRevision) {
@@ -89,7 +89,7 @@ final class HistoryBatch {
             return false;
         }
         scannedRevision = event.revision();
-        scannedEventCount++;
+        scannedBytes += event.bytes();
         if (matcher.match(event)) {
             eventBytes += event.bytes();
             if (event.revision() != matchedRevision) matchedRevisionCount++;
@@ -102,7 +102,7 @@ final class HistoryBatch {
     private boolean isFull() {
         return matchedRevisionCount >= MAX_REVISIONS
                 || bytes() >= MAX_BYTES
-                || scannedEventCount >= MAX_SCANNED_EVENTS;
+                || scannedBytes >= MAX_SCANNED_BYTES;
     }
 
     private long bytes() {

@@ -2,6 +2,7 @@ package io.quorate.engine.state.watch;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
@@ -736,6 +737,8 @@ public final class WatchHub implements AutoCloseable {
     WatchStream.@Nullable Queued readHistory(WatchStream stream) {
         memory.batchReads.acquireUninterruptibly();
         try {
+            // Watchers that catch up would otherwise pass the carriers on to each other.
+            FairYield.yieldCarrier();
             List<Watcher> watchers;
             long rewindCount;
             lock.lock();

@@ -64,11 +64,13 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
         long eventBytes = 0;
         boolean fragment = false;
         events.mark();
-        for (WatchEvent event; (event = peek(events)) != null; events.advance()) {
-            int size = DirectWatchResponse.eventFieldSize(event);
+        for (int size; (size = peekSize(events)) > 0; events.advance()) {
             fragment = eventBytes > 0 && overhead + eventBytes + size >= maxBytes;
             if (fragment) {
                 break;
+            }
+            if ((eventBytes + size) / YIELD_BYTES != eventBytes / YIELD_BYTES) {
+                FairYield.yieldCarrier();
             }
             eventBytes += size;
             if (overhead + eventBytes > MAX_MESSAGE_BYTES) {
@@ -82,6 +84,12 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
         events.reset();
         return new StreamedWatchResponse(
                 head.toBuilder().setFragment(fragment).build(), events, eventBytes);
+    }
+
+    /** Returns the encoded size of the current event, or 0 after the last one. */
+    private static int peekSize(EventCursor events) {
+        WatchEvent event = peek(events);
+        return event == null ? 0 : DirectWatchResponse.eventFieldSize(event);
     }
 
     private static @Nullable WatchEvent peek(EventCursor events) {
