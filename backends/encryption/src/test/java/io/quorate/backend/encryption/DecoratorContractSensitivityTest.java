@@ -3,6 +3,7 @@ package io.quorate.backend.encryption;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.RaftLogDecorator;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 
 /** Verifies that the TCK detects defective variants of this plugin. */
 class DecoratorContractSensitivityTest {
@@ -27,7 +29,8 @@ class DecoratorContractSensitivityTest {
         STORES_KEYS_IN_THE_CLEAR,
         DOES_NOT_CHECK_THE_KEY,
         ALWAYS_ASKS_FOR_A_REWRITE,
-        IGNORES_UNKNOWN_SETTINGS
+        IGNORES_UNKNOWN_SETTINGS,
+        WRITES_BACKUPS_IN_THE_CLEAR
     }
 
     @Test
@@ -54,6 +57,13 @@ class DecoratorContractSensitivityTest {
         assertThrows(
                 AssertionError.class,
                 contract(Defect.IGNORES_UNKNOWN_SETTINGS)::rejectsUnknownSetting);
+    }
+
+    @Test
+    void detectsUnencryptedBackups() {
+        var contract = contract(Defect.WRITES_BACKUPS_IN_THE_CLEAR);
+        assertThrows(AssertionError.class, contract::backupObjectsAreSelfContained);
+        assertThrows(AssertionError.class, contract::mismatchedSettingsDoNotMakeBackupsLookCorrupt);
     }
 
     private EncryptionContractTest contract(Defect defect) {
@@ -83,6 +93,23 @@ class DecoratorContractSensitivityTest {
         @Override
         public Map<String, String> newMetadata() {
             return correct.newMetadata();
+        }
+
+        @Override
+        public Optional<BackupDecorator> backupDecorator() {
+            if (defect != Defect.WRITES_BACKUPS_IN_THE_CLEAR) return correct.backupDecorator();
+            return Optional.of(
+                    new BackupDecorator() {
+                        @Override
+                        public byte[] encode(String name, byte[] content) {
+                            return content;
+                        }
+
+                        @Override
+                        public byte[] decode(String name, byte[] encoded) {
+                            return encoded;
+                        }
+                    });
         }
 
         @Override

@@ -496,7 +496,8 @@ class LauncherTest {
                         "dns         discovery               ",
                         "static      discovery               ",
                         "token       discovery               ",
-                        "url         discovery               ");
+                        "url         discovery               ",
+                        "file        backup                  ");
         assertEquals(expectedPrefixes.size(), lines.size(), text(out));
         for (int i = 0; i < lines.size(); i++) {
             assertTrue(lines.get(i).startsWith(expectedPrefixes.get(i)), lines.get(i));

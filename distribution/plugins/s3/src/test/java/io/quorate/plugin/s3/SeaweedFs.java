@@ -81,6 +81,8 @@ public final class SeaweedFs implements AutoCloseable {
         var builder = new ProcessBuilder(command).directory(directory.toFile());
         builder.environment().put("AWS_ACCESS_KEY_ID", ACCESS_KEY);
         builder.environment().put("AWS_SECRET_ACCESS_KEY", SECRET_KEY);
+        // By default, the first write waits for seven volumes, which takes more than ten seconds.
+        builder.environment().put("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1");
         builder.redirectErrorStream(true).redirectOutput(directory.resolve("log").toFile());
         var server = new SeaweedFs(directory, firstPort, builder.start());
         server.awaitListening(server.port("s3"));

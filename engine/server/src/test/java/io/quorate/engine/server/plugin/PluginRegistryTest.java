@@ -52,7 +52,8 @@ class PluginRegistryTest {
                         "discovery dns",
                         "discovery static",
                         "discovery token",
-                        "discovery url"),
+                        "discovery url",
+                        "backup file"),
                 listedPlugins);
     }
 

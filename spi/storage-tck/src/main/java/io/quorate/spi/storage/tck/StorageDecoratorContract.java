@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.plugin.Settings;
+import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.Keyspace;
@@ -191,6 +192,41 @@ public abstract class StorageDecoratorContract {
         TreeMap<String, byte[]> after = DirectoryImages.capture(directory);
         assertEquals(before.keySet(), after.keySet());
         before.forEach((file, content) -> assertArrayEquals(content, after.get(file), file));
+    }
+
+    /** Another instance must decode backup objects. Hidden data must stay hidden in them. */
+    @Test
+    public void backupObjectsAreSelfContained() {
+        BackupDecorator writer = backupDecorator(settings());
+        for (String text : List.of("", SECRET, SECRET.repeat(100_000))) {
+            byte[] content = bytes(text);
+            byte[] encoded = writer.encode("a/b", content);
+            assertArrayEquals(bytes(text), content);
+            assertTrue(encoded.length <= content.length + BackupDecorator.MAX_OVERHEAD_BYTES);
+            assertArrayEquals(content, backupDecorator(settings()).decode("a/b", encoded));
+            assertFalse(
+                    hidesUserData()
+                            && new String(encoded, StandardCharsets.ISO_8859_1).contains(SECRET),
+                    "a backup object contains user data");
+        }
+    }
+
+    /** A wrong key must not make an intact backup look corrupt. */
+    @Test
+    public void mismatchedSettingsDoNotMakeBackupsLookCorrupt() {
+        assumeTrue(mismatchedSettings().isPresent(), "all settings can read the data");
+        byte[] encoded = backupDecorator(settings()).encode("a/b", bytes(SECRET));
+        BackupDecorator other = backupDecorator(mismatchedSettings().orElseThrow());
+        assertThrows(
+                StorageException.IncompatibleFormatException.class,
+                () -> other.decode("a/b", encoded));
+    }
+
+    private BackupDecorator backupDecorator(Map<String, String> settings) {
+        Optional<BackupDecorator> decorator =
+                decorate(provider(), settings, backend()).decorator().backupDecorator();
+        assumeTrue(decorator.isPresent(), "the decorator does not support backups");
+        return decorator.orElseThrow();
     }
 
     /** The limit applies to the caller's bytes, also if a decorator's overhead dominates. */
