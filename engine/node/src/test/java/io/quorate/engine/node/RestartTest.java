@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
@@ -21,13 +22,18 @@ import io.quorate.spi.storage.WriteBatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /** Restarts a single member from the data that survives a crash. */
 class RestartTest {
@@ -60,6 +66,43 @@ class RestartTest {
             assertEquals(21, restartedMember.node.state().revision());
             assertEquals(3, restartedMember.node.term(), "each start begins with an election");
         }
+    }
+
+    @Test
+    void slowEntryIsCheckpointedAtOnce() {
+        var store = new SimulatedStore();
+        try (var member = new TestMember(new SimulatedLog(), store).awaitReady()) {
+            member.advanceClockOnEachRead(Duration.ofSeconds(5));
+            long previousIndex = member.node.appliedIndex();
+            await(member.put("k", "v"));
+            assertTrue(store.durableApplied().index() > previousIndex);
+        }
+    }
+
+    @Test
+    void slowCommitsAreCheckpointedEveryFiveSeconds() {
+        var onCommit = new AtomicReference<Consumer<Durability>>(_ -> {});
+        var slowStore =
+                new ForwardingStateStore(new SimulatedStore()) {
+                    @Override
+                    public CompletableFuture<Void> commit(
+                            WriteBatch batch, LogPosition position, Durability durability) {
+                        onCommit.get().accept(durability);
+                        return super.commit(batch, position, durability);
+                    }
+                };
+        List<Durability> commits = new CopyOnWriteArrayList<>();
+        try (var member = new TestMember(new SimulatedLog(), slowStore).awaitReady()) {
+            onCommit.set(durability -> {
+                commits.add(durability);
+                member.advanceClock(Duration.ofSeconds(1));
+            });
+            for (int i = 0; i < 12; i++) await(member.put("k", "v"));
+        }
+        var period = new ArrayList<>(Collections.nCopies(5, Durability.LAZY));
+        period.add(Durability.SYNC);
+        assertEquals(period, commits.subList(0, 6));
+        assertEquals(period, commits.subList(6, 12));
     }
 
     @Test

@@ -49,7 +49,8 @@ final class MemberFlags {
                             Support.SUPPORTED,
                             "Number of applied entries between checkpoints of the state store.",
                             "A checkpoint is deferred until these entries total 32 MiB or their"
-                                    + " number reaches twenty times this value."),
+                                    + " number reaches twenty times this value. It happens earlier if"
+                                    + " applying them has taken 5 seconds."),
                     ServerFlag.of(
                             "heartbeat-interval",
                             Section.MEMBER,

@@ -253,7 +253,7 @@ public final class ApplyLoop implements EventLoop {
     private void compact(long applyNanos) {
         long pauseNanos =
                 compaction.runSlice(
-                        applyNanos, () -> commitDeferred = !checkpointer.commit(state, 0, 0));
+                        applyNanos, () -> commitDeferred = !checkpointer.commit(state, 0, 0, 0));
         if (pauseNanos > 0 && !compactionPaused) {
             compactionPaused = true;
             workers.executeAfter(
@@ -275,6 +275,7 @@ public final class ApplyLoop implements EventLoop {
         List<Message> responses = new ArrayList<>();
         int entryCount = 0;
         long bytes = 0;
+        long start = nanoTime.getAsLong();
         for (Work work = pendingWork.poll(); work != null; work = pendingWork.poll()) {
             switch (work) {
                 case Batch batch -> {
@@ -296,7 +297,8 @@ public final class ApplyLoop implements EventLoop {
             }
         }
         if (entryCount > 0) {
-            commitDeferred = !checkpointer.commit(state, entryCount, bytes);
+            long applyNanos = nanoTime.getAsLong() - start;
+            commitDeferred = !checkpointer.commit(state, entryCount, bytes, applyNanos);
             applied = state.applied();
             authentication.onAppliedIndex(applied.index());
             reportApplied(new RaftEvent.EntriesApplied(applied, changes, responses));

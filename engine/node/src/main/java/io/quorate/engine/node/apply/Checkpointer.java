@@ -8,14 +8,15 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
  * Decides when to flush the state store to disk so that the log can be compacted. A checkpoint is
  * due after enough entries and bytes have been applied (a small flush costs as much as a large
- * one), or earlier if the log exceeds its size limit. At most one flush is in progress, and
- * applying continues meanwhile.
+ * one), or earlier if the log exceeds its size limit or would take long to replay. At most one
+ * flush is in progress, and applying continues meanwhile.
  *
  * <p>Confined to the apply thread, except for the completion of a flush.
  */
@@ -32,6 +33,12 @@ public final class Checkpointer {
      */
     private static final long STORAGE_BYTES_PER_ENTRY = 512;
 
+    /**
+     * Bounds the replay after a crash, which repeats the work since the last checkpoint. Neither
+     * the number nor the size of entries does: one entry can write or delete any number of keys.
+     */
+    private static final long MAX_APPLY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final long snapshotCount;
     private final long maxEntries;
     private final long checkpointBytes;
@@ -44,6 +51,7 @@ public final class Checkpointer {
     private final DiskSpaceMonitor diskMonitor;
     private long entriesSinceCheckpoint;
     private long bytesSinceCheckpoint;
+    private long applyNanosSinceCheckpoint;
     private volatile boolean flushInProgress;
     private volatile LogPosition lastDurablePosition = LogPosition.NONE;
     // Whether the store has run out of space since its last successful commit. If so, the
@@ -88,12 +96,18 @@ public final class Checkpointer {
     /**
      * Commits the applied changes, and starts a checkpoint if one is due.
      *
+     * @param applyNanos the time that applying the entries took
      * @return false if the disk is full; nothing was committed, and the caller must {@link #retry}
      */
-    boolean commit(StateMachine state, int appliedEntries, long appliedBytes) {
+    boolean commit(StateMachine state, int appliedEntries, long appliedBytes, long applyNanos) {
         entriesSinceCheckpoint += appliedEntries;
         bytesSinceCheckpoint += appliedBytes;
-        return commit(state, !flushInProgress && isCheckpointDue());
+        applyNanosSinceCheckpoint += applyNanos;
+        if (!flushInProgress && isCheckpointDue()) return commit(state, true);
+        long start = nanoTime.getAsLong();
+        boolean committed = commitLazily(state);
+        applyNanosSinceCheckpoint += nanoTime.getAsLong() - start;
+        return committed;
     }
 
     /**
@@ -156,6 +170,7 @@ public final class Checkpointer {
         long submittedAt = nanoTime.getAsLong();
         entriesSinceCheckpoint = 0;
         bytesSinceCheckpoint = 0;
+        applyNanosSinceCheckpoint = 0;
         flushInProgress = true;
         var unused =
                 flushFuture.whenComplete((done, thrown) -> {
@@ -179,6 +194,7 @@ public final class Checkpointer {
     private boolean isCheckpointDue() {
         return entriesSinceCheckpoint >= snapshotCount && bytesSinceCheckpoint >= checkpointBytes
                 || entriesSinceCheckpoint >= maxEntries
+                || applyNanosSinceCheckpoint >= MAX_APPLY_NANOS
                 || bytesSinceCheckpoint >= maxLogBytes / LOG_LIMIT_DIVISOR
                         && logSizeBytes.getAsLong() > maxLogBytes;
     }
