@@ -8,6 +8,7 @@ module io.quorate.engine.backup {
     requires transitive io.quorate.spi.backup;
     requires org.lz4.java;
 
+    exports io.quorate.engine.backup.capture;
     exports io.quorate.engine.backup.catalog;
     exports io.quorate.engine.backup.format;
     exports io.quorate.engine.backup.restore;

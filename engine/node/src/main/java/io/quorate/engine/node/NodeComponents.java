@@ -7,6 +7,7 @@ import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.node.apply.CompactionScheduler;
+import io.quorate.engine.node.apply.LogSubscriber;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaseForwarder;
@@ -157,6 +158,7 @@ final class NodeComponents {
     private final NodeConfig config;
     private final RaftMemory memory;
     private final NodeRuntime runtime;
+    private final LogSubscriber subscriber;
     private final LongSupplier nanoTime;
     private final Mailbox<RaftEvent> raftMailbox = new Mailbox<>();
     private final PendingProposals pendingProposals;
@@ -184,6 +186,7 @@ final class NodeComponents {
         this.config = config;
         this.memory = RaftMemory.of(config);
         this.runtime = runtime;
+        this.subscriber = listener.logSubscriber();
         this.nanoTime = runtime.nanoTime();
         this.metrics = new NodeMetrics(registry);
         this.log = log;
@@ -566,6 +569,7 @@ final class NodeComponents {
                 pendingProposals,
                 checkpointer,
                 observer,
+                subscriber,
                 quota,
                 proposer::raiseQuotaAlarm,
                 this::checkStateMemory,
@@ -603,7 +607,7 @@ final class NodeComponents {
                 storage,
                 memory,
                 diskMonitor,
-                new LogCompactor(config.catchUpEntries(), config.maxLogBytes()),
+                new LogCompactor(config, subscriber),
                 new ReadIndexQueue(metrics, initialReadId),
                 pendingProposals,
                 new ForwardedProposalBuffer(

@@ -1,5 +1,7 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.node.apply.LogSubscriber;
+
 /** Notified when a member has to stop. */
 public interface NodeListener {
     /**
@@ -13,4 +15,9 @@ public interface NodeListener {
      * longer be used. Called once, on a thread of the member; must not wait for the member.
      */
     default void removed() {}
+
+    /** Returns the component that reads the applied entries from the log. Called at start-up. */
+    default LogSubscriber logSubscriber() {
+        return LogSubscriber.NONE;
+    }
 }

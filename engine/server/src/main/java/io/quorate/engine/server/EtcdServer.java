@@ -7,6 +7,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.engine.auth.AuthenticationPlugins;
+import io.quorate.engine.backup.capture.ContinuousBackup;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.admission.AdmissionChain;
 import io.quorate.engine.server.config.ServerConfig;
@@ -62,6 +63,7 @@ public final class EtcdServer implements AutoCloseable {
     private final ClientListeners clientListeners;
     private final Optional<AuthenticationPlugins> authenticationPlugins;
     private final Optional<AdmissionChain> admission;
+    private final Optional<ContinuousBackup> backup;
 
     /** Opens storage and starts the node. The order of the calls is the start-up order. */
     private EtcdServer(ServerConfig config, ServerComponent component) {
@@ -69,6 +71,7 @@ public final class EtcdServer implements AutoCloseable {
         this.lifecycle = component.lifecycle();
         this.authenticationPlugins = component.authenticationPlugins();
         this.admission = component.admission();
+        this.backup = component.backup();
         this.peerHttp = component.peerHttp();
         this.peerNetwork = component.peerNetwork();
         this.stores = StartException.wrapConfigErrors(component::stores);
@@ -163,17 +166,20 @@ public final class EtcdServer implements AutoCloseable {
         RequestPolicies policies = StartException.wrapConfigErrors(component::policies);
         Optional<AuthenticationPlugins> authenticationPlugins = Optional.empty();
         Optional<AdmissionChain> admission = Optional.empty();
+        Optional<ContinuousBackup> backup = Optional.empty();
         EtcdServer server;
         try {
             authenticationPlugins =
                     StartException.wrapConfigErrors(component::authenticationPlugins);
             admission = StartException.wrapConfigErrors(component::admission);
+            backup = StartException.wrapConfigErrors(component::backup);
             StartException.runWrappingConfigErrors(component.extensionListeners()::openPlugins);
             server = new EtcdServer(config, component);
         } catch (RuntimeException | Error e) {
             authenticationPlugins.ifPresent(AuthenticationPlugins::close);
             component.extensionListeners().close();
             admission.ifPresent(AdmissionChain::close);
+            backup.ifPresent(ContinuousBackup::close);
             policies.audit().ifPresent(AuditTrail::close);
             throw e;
         }
@@ -184,6 +190,7 @@ public final class EtcdServer implements AutoCloseable {
             }
             server.servePeers(component.routes());
             server.clientListeners.start(server.clientSockets);
+            backup.ifPresent(present -> present.start(server.node, server.stores.log()));
         } catch (RuntimeException | Error e) {
             server.close();
             throw e;
@@ -260,6 +267,7 @@ public final class EtcdServer implements AutoCloseable {
             clientListeners.close();
         } finally {
             clientSockets.close();
+            backup.ifPresent(ContinuousBackup::close);
             try {
                 node.close();
             } finally {

@@ -77,6 +77,7 @@ class AuditTest {
                                 settings),
                         List.of(),
                         Admission.NONE),
+                Optional.empty(),
                 List.of());
     }
 

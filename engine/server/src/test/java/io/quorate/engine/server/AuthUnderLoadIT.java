@@ -227,6 +227,7 @@ class AuthUnderLoadIT {
                                 new Auth(TokenConfig.DEFAULT, 4),
                                 ServerConfig.HostOptions.DEFAULT,
                                 ServerConfig.Policies.DEFAULT,
+                                Optional.empty(),
                                 List.of())));
     }
 

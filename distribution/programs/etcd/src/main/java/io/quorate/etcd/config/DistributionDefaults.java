@@ -114,6 +114,7 @@ public final class DistributionDefaults {
             case "audit-setting" -> plugin.equals(values.string("audit-plugin"));
             case "service-setting" -> values.list("service-plugin").contains(plugin);
             case "admission-setting" -> values.list("admission-plugin").contains(plugin);
+            case "backup-setting" -> values.string("backup-url").startsWith(plugin + ":");
             case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values, "").plugin());
             default -> true;
         };

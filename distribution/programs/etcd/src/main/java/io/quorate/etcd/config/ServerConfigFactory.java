@@ -29,6 +29,7 @@ import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.etcd.flags.AdmissionFlags;
+import io.quorate.etcd.flags.BackupFlags;
 import io.quorate.etcd.flags.ExperimentalFlags;
 import io.quorate.etcd.flags.ExtensionFlags;
 import io.quorate.etcd.flags.FeatureGates;
@@ -143,6 +144,7 @@ public final class ServerConfigFactory {
                         values.integer("bootstrap-defrag-threshold-megabytes"),
                         memoryLimitBytes()),
                 new Policies(buildAuditConfig(), requestLimits(), AdmissionFlags.of(values)),
+                BackupFlags.of(values),
                 FeatureGates.list(featureGates()));
     }
 

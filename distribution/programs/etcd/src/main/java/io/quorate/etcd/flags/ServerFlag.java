@@ -143,6 +143,7 @@ public record ServerFlag(
         STORAGE("Storage and plugins (Quorate)"),
         EXTERNAL_AUTH("Authentication plugins (Quorate)"),
         ADMISSION("Admission plugins (Quorate)"),
+        BACKUP("Continuous backup (Quorate)"),
         MEMORY("Memory (Quorate)"),
         POLICY("Audit logging and rate limits (Quorate)"),
         CONSOLE("Console (Quorate)");

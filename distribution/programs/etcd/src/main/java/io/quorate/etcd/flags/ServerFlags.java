@@ -36,6 +36,7 @@ public final class ServerFlags {
                             MemoryFlags.ALL,
                             ExternalAuthFlags.ALL,
                             AdmissionFlags.ALL,
+                            BackupFlags.ALL,
                             PolicyFlags.ALL,
                             List.of(ExtensionFlags.ENABLE_CONSOLE))
                     .flatMap(List::stream)

@@ -70,6 +70,7 @@ public final class ApplyLoop implements EventLoop {
     private final PendingProposals proposals;
     private final Checkpointer checkpointer;
     private final ApplyObserver observer;
+    private final LogSubscriber subscriber;
     private final BackendQuota quota;
     private final Supplier<CompletableFuture<?>> raiseQuotaAlarm;
     private final Runnable checkMemory;
@@ -117,6 +118,7 @@ public final class ApplyLoop implements EventLoop {
             PendingProposals proposals,
             Checkpointer checkpointer,
             ApplyObserver observer,
+            LogSubscriber subscriber,
             BackendQuota quota,
             Supplier<CompletableFuture<?>> raiseQuotaAlarm,
             Runnable checkMemory,
@@ -135,6 +137,7 @@ public final class ApplyLoop implements EventLoop {
         this.proposals = proposals;
         this.checkpointer = checkpointer;
         this.observer = observer;
+        this.subscriber = subscriber;
         this.quota = quota;
         this.raiseQuotaAlarm = raiseQuotaAlarm;
         this.checkMemory = checkMemory;
@@ -149,6 +152,7 @@ public final class ApplyLoop implements EventLoop {
         this.hasFailed = hasFailed;
         this.diskMonitor = diskMonitor;
         this.applied = state.applied();
+        subscriber.onApplied(applied.index(), state.revision());
         state.setSpillAction(this::spill);
     }
 
@@ -299,10 +303,16 @@ public final class ApplyLoop implements EventLoop {
         if (entryCount > 0) {
             long applyNanos = nanoTime.getAsLong() - start;
             commitDeferred = !checkpointer.commit(state, entryCount, bytes, applyNanos);
-            applied = state.applied();
-            authentication.onAppliedIndex(applied.index());
+            publishApplied();
             reportApplied(new RaftEvent.EntriesApplied(applied, changes, responses));
         }
+    }
+
+    private void publishApplied() {
+        LogPosition position = state.applied();
+        subscriber.onApplied(position.index(), state.revision());
+        applied = position;
+        authentication.onAppliedIndex(position.index());
     }
 
     /**
@@ -358,8 +368,7 @@ public final class ApplyLoop implements EventLoop {
         observer.setSnapshotInProgress(false);
         observer.onSnapshotApplied(nanoTime.getAsLong() - start);
         authentication.onSnapshotInstalled();
-        applied = state.applied();
-        authentication.onAppliedIndex(applied.index());
+        publishApplied();
         observer.onSnapshotApplied(state);
         raftEventSink.accept(new RaftEvent.SnapshotInstalled(applied));
     }

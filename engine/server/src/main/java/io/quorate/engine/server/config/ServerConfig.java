@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  * @param walDir a separate directory for the Raft log ({@code --wal-dir})
  * @param maintenance the storage quota, auto-compaction and corruption checks
  * @param policies audit logging and rate limits
+ * @param backup the continuous backup, if any
  * @param features the feature gates, only for export as metrics; their effects are configured in
  *     the other components
  */
@@ -52,6 +53,7 @@ public record ServerConfig(
         Auth auth,
         HostOptions hostOptions,
         Policies policies,
+        Optional<BackupConfig> backup,
         List<Feature> features) {
     public ServerConfig {
         features = List.copyOf(features);
@@ -88,6 +90,7 @@ public record ServerConfig(
                 Auth.DEFAULT,
                 HostOptions.DEFAULT,
                 Policies.DEFAULT,
+                Optional.empty(),
                 List.of());
     }
 

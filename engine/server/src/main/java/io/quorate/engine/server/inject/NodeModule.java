@@ -7,6 +7,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.AuthenticationPlugins;
+import io.quorate.engine.backup.capture.ContinuousBackup;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.admission.AdmissionChain;
 import io.quorate.engine.node.config.NodeConfig;
@@ -16,6 +17,7 @@ import io.quorate.engine.node.metrics.StorageMetrics;
 import io.quorate.engine.server.bootstrap.ClusterJoiner;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.bootstrap.MembershipDiscovery;
+import io.quorate.engine.server.config.BackupConfig;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 import io.quorate.engine.server.network.PeerNetwork;
@@ -23,6 +25,7 @@ import io.quorate.engine.server.network.ServerTls;
 import io.quorate.engine.server.offline.BackendChange;
 import io.quorate.engine.server.plugin.AdmissionChainFactory;
 import io.quorate.engine.server.plugin.AuthenticationPluginsFactory;
+import io.quorate.engine.server.plugin.ContinuousBackupFactory;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DecoratorCheck;
@@ -107,7 +110,9 @@ final class NodeModule {
         // A log that is not durable is held in memory.
         long maxLogBytes =
                 log.capabilities().durable()
-                        ? NodeConfig.DEFAULT_MAX_LOG_BYTES
+                        ? config.backup()
+                                .map(BackupConfig::maxLogBytes)
+                                .orElse(NodeConfig.DEFAULT_MAX_LOG_BYTES)
                         : Stores.memoryBudgetBytes(memory, Part.LOG);
         InitialMembership membership = bootstrap.membership();
         ServerConfig.Raft raft = config.raft();
@@ -164,6 +169,19 @@ final class NodeModule {
 
     @Provides
     @Singleton
+    static Optional<ContinuousBackup> backup(
+            ServerConfig config,
+            PluginRegistry plugins,
+            MemoryBudget memory,
+            MetricRegistry metrics) {
+        return config.backup()
+                .map(backup ->
+                        ContinuousBackupFactory.open(
+                                backup, config.storage(), plugins, memory, metrics));
+    }
+
+    @Provides
+    @Singleton
     static Node node(
             NodeConfig config,
             ClusterSettings cluster,
@@ -172,7 +190,9 @@ final class NodeModule {
             PeerNetwork network,
             Optional<AuthenticationPlugins> authenticationPlugins,
             Optional<AdmissionChain> admission,
+            Optional<ContinuousBackup> backup,
             ServerLifecycle lifecycle) {
+        backup.ifPresent(lifecycle::subscribe);
         Node node = Node.start(config, cluster, stores.log(), stores.state(), metrics, lifecycle);
         authenticationPlugins.ifPresent(node.authentication()::delegateTo);
         admission.ifPresent(node.admission()::enable);

@@ -5,6 +5,7 @@ import dagger.Component;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.auth.AuthenticationPlugins;
+import io.quorate.engine.backup.capture.ContinuousBackup;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.admission.AdmissionChain;
 import io.quorate.engine.node.membership.ExistingCluster;
@@ -61,6 +62,8 @@ public interface ServerComponent {
     Optional<AuthenticationPlugins> authenticationPlugins();
 
     Optional<AdmissionChain> admission();
+
+    Optional<ContinuousBackup> backup();
 
     PeerNetwork peerNetwork();
 

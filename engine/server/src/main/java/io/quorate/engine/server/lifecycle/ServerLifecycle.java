@@ -2,6 +2,7 @@ package io.quorate.engine.server.lifecycle;
 
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
+import io.quorate.engine.node.apply.LogSubscriber;
 import io.quorate.spi.storage.StorageException;
 
 import jakarta.inject.Inject;
@@ -21,9 +22,20 @@ public final class ServerLifecycle implements NodeListener {
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
     private final AtomicBoolean closing = new AtomicBoolean();
+    private volatile LogSubscriber logSubscriber = LogSubscriber.NONE;
 
     @Inject
     ServerLifecycle() {}
+
+    /** Sets the component that reads the applied entries. Call this before the node starts. */
+    public void subscribe(LogSubscriber subscriber) {
+        logSubscriber = subscriber;
+    }
+
+    @Override
+    public LogSubscriber logSubscriber() {
+        return logSubscriber;
+    }
 
     /** Records that the node is running. */
     public void nodeStarted(Node node) {

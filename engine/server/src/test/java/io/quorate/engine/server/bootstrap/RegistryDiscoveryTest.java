@@ -84,6 +84,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                                 Auth.DEFAULT,
                                 HostOptions.DEFAULT,
                                 ServerConfig.Policies.DEFAULT,
+                                Optional.empty(),
                                 List.of()));
         service.ready().get(60, TimeUnit.SECONDS);
     }

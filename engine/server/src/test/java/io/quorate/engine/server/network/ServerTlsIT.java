@@ -278,6 +278,7 @@ final class ServerTlsIT {
                 ServerConfig.Auth.DEFAULT,
                 ServerConfig.HostOptions.DEFAULT,
                 ServerConfig.Policies.DEFAULT,
+                Optional.empty(),
                 List.of());
     }
 }

@@ -107,6 +107,7 @@ final class UnixPeersIT extends ClusterTestBase {
                                 defaults.auth(),
                                 defaults.hostOptions(),
                                 defaults.policies(),
+                                defaults.backup(),
                                 defaults.features()));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;

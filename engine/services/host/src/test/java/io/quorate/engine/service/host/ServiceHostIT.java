@@ -174,6 +174,7 @@ class ServiceHostIT {
                 new ServerConfig.Auth(base.auth().tokens(), 4),
                 base.hostOptions(),
                 base.policies(),
+                Optional.empty(),
                 base.features());
     }
 

@@ -1,0 +1,62 @@
+package io.quorate.engine.backup.capture;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.engine.backup.format.LogPoint;
+import io.quorate.engine.node.codec.CommandCodec;
+import io.quorate.spi.storage.LogEntry;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The last request up to some index of this member's log; see {@link LogPoint}.
+ *
+ * @param index the index of the request
+ * @param fingerprint a hash of its position, ID and length. It goes into object names, where
+ *     members without the writer's key can compare it, and so must not depend on the data
+ * @param digest a hash of its position and data, which goes inside objects
+ */
+record Anchor(long index, long fingerprint, long digest) {
+    /** Stands for an anchor that has been compacted. */
+    static final Anchor UNKNOWN = new Anchor(0, LogPoint.UNKNOWN, LogPoint.UNKNOWN);
+
+    /** Returns the anchor of an applied index. */
+    static Anchor find(BackupSource source, long index) {
+        for (long i = index; i > 0; i--) {
+            List<LogEntry> entries = source.read(i, i, Long.MAX_VALUE);
+            if (entries.isEmpty()) break;
+            if (LogPoint.isAnchor(entries.getFirst())) return of(entries.getFirst());
+        }
+        return UNKNOWN;
+    }
+
+    /** Returns the anchor after more entries. */
+    Anchor advance(List<LogEntry> entries) {
+        for (LogEntry entry : entries.reversed()) {
+            if (LogPoint.isAnchor(entry)) return of(entry);
+        }
+        return this;
+    }
+
+    boolean isKnown() {
+        return fingerprint != LogPoint.UNKNOWN;
+    }
+
+    private static Anchor of(LogEntry request) {
+        ByteBuffer identity = ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
+        identity.putLong(requestId(request)).putInt(request.data().length);
+        return new Anchor(
+                request.index(),
+                LogPoint.hash(request, identity.array()),
+                LogPoint.digest(request));
+    }
+
+    private static long requestId(LogEntry request) {
+        try {
+            return CommandCodec.requestId(request.data());
+        } catch (InvalidProtocolBufferException e) {
+            return 0;
+        }
+    }
+}

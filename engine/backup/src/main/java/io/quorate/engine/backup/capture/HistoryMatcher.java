@@ -1,0 +1,156 @@
+package io.quorate.engine.backup.capture;
+
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.backup.catalog.Catalog;
+import io.quorate.engine.backup.catalog.History;
+import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.WriterId;
+import io.quorate.engine.backup.format.LogPoint;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongSupplier;
+
+/**
+ * Finds the history that this member's log continues. Not thread-safe.
+ *
+ * <p>The cluster ID does not decide that: a restored cluster, a copy of a disk and a disk that was
+ * rolled back all keep it. Instead, the fingerprints in the newest object names are compared with
+ * the log. A history is <em>foreign</em>, for good, if one of them differs or if the history has
+ * entries that this cluster has not committed. If several histories match, all members choose the
+ * newest.
+ */
+final class HistoryMatcher {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+
+    private final Catalog catalog;
+    private final HeadReader heads;
+    private final BackupSource source;
+    private final LongSupplier appliedIndex;
+    private final WriterId self;
+    private final boolean encrypts;
+    private final Set<History> foreign = new HashSet<>();
+
+    /** For each member ID, the process that last uploaded an entry of this member's log. */
+    private final Map<Long, WriterId> peers = new HashMap<>();
+
+    private Instant newestCreation = Instant.EPOCH;
+
+    HistoryMatcher(
+            Catalog catalog,
+            BackupSource source,
+            LongSupplier appliedIndex,
+            WriterId self,
+            boolean encrypts) {
+        this.catalog = catalog;
+        this.heads = new HeadReader(catalog);
+        this.source = source;
+        this.appliedIndex = appliedIndex;
+        this.self = self;
+        this.encrypts = encrypts;
+    }
+
+    /** Updates a match. Lists only its own history, as long as that still matches. */
+    Match update(Match previous) throws IOException {
+        if (previous instanceof Match.Found found && !(found instanceof Match.Unverified)) {
+            Match match = match(found.head().history());
+            if (isConclusive(match)) return match;
+        }
+        return search();
+    }
+
+    /** Examines all histories, and checks that the newest snapshot is still there. */
+    Match search() throws IOException {
+        heads.invalidate();
+        List<History> histories = catalog.histories();
+        foreign.retainAll(Set.copyOf(histories));
+        Optional<Match.Found> furthest = Optional.empty();
+        for (History history : histories.reversed()) {
+            if (history.clusterId() != source.clusterId()) continue;
+            if (history.created().isAfter(newestCreation)) newestCreation = history.created();
+            if (foreign.contains(history) || (encrypts && !history.encrypted())) continue;
+            Match match = match(history);
+            if (isConclusive(match)) return match;
+            if (match instanceof Match.Found found
+                    && furthest.filter(f -> f.head().index() >= found.head().index()).isEmpty()) {
+                furthest = Optional.of(found);
+            }
+        }
+        return furthest.isPresent() ? furthest.get() : new Match.None();
+    }
+
+    /** Returns a creation time that makes a new history the newest, despite clock skew. */
+    Instant creationTime(Instant now) {
+        return now.isAfter(newestCreation) ? now : newestCreation.plusMillis(1);
+    }
+
+    /** A member that is behind a history must catch up before it considers older ones. */
+    private boolean isConclusive(Match match) {
+        return switch (match) {
+            case Match.None _ -> false;
+            case Match.Unverified(Head head) -> head.index() > appliedIndex.getAsLong();
+            case Match.Found _ -> true;
+        };
+    }
+
+    private Match match(History history) throws IOException {
+        Head head = heads.read(history).orElse(null);
+        if (head == null) return new Match.None();
+        Stamp end = head.end();
+        if (end.index() > appliedIndex.getAsLong()) {
+            // The listing came first, so all entries in it were committed before this barrier.
+            if (!source.catchUp()) return new Match.Unverified(head);
+            if (end.index() > appliedIndex.getAsLong()) return reject(history, end);
+        }
+        Anchor anchor = Anchor.find(source, end.index());
+        for (Stamp stamp : lastStampOfEachWriter(head)) {
+            Anchor own = stamp.index() == end.index() ? anchor : Anchor.find(source, stamp.index());
+            if (!isComparable(own, stamp)) continue;
+            if (own.fingerprint() != stamp.fingerprint()) return reject(history, stamp);
+            peers.put(stamp.writer().memberId(), stamp.writer());
+        }
+        boolean verified = isComparable(anchor, end) || end.writer().equals(self);
+        if (history.encrypted() != encrypts) {
+            return verified ? new Match.Encrypted(head, anchor) : new Match.Unverified(head);
+        }
+        if (verified) return new Match.Verified(head, anchor);
+        return peers.containsValue(end.writer())
+                ? new Match.Trusted(head)
+                : new Match.Unverified(head);
+    }
+
+    private static boolean isComparable(Anchor anchor, Stamp stamp) {
+        return anchor.isKnown() && stamp.fingerprint() != LogPoint.UNKNOWN;
+    }
+
+    /** The end alone would not reveal a clone that writes to the same history, but lags behind. */
+    private static Collection<Stamp> lastStampOfEachWriter(Head head) {
+        Map<WriterId, Stamp> last = new LinkedHashMap<>();
+        for (Stamp stamp : head.stamps()) {
+            last.merge(stamp.writer(), stamp, (a, b) -> a.index() >= b.index() ? a : b);
+        }
+        return last.values();
+    }
+
+    private Match reject(History history, Stamp stamp) {
+        foreign.add(history);
+        LOG.log(
+                INFO,
+                "a backup history has this cluster's ID but a different log; not continuing it",
+                LogFields.of(
+                        "history", history.id(),
+                        "index", stamp.index(),
+                        "writer-member-id", Long.toHexString(stamp.writer().memberId())));
+        return new Match.None();
+    }
+}

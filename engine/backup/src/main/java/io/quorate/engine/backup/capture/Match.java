@@ -1,0 +1,42 @@
+package io.quorate.engine.backup.capture;
+
+/**
+ * The history in the store that is closest to this member's log, and what the member may do with
+ * it.
+ */
+sealed interface Match {
+    /** The store has no history that could be this cluster's. */
+    record None() implements Match {}
+
+    /** There is such a history. */
+    sealed interface Found extends Match {
+        Head head();
+    }
+
+    /**
+     * The history ends with an entry of this member's log, so the member may append to it.
+     *
+     * @param anchor the anchor at the end
+     */
+    record Verified(Head head, Anchor anchor) implements Found {}
+
+    /**
+     * The end of the history has been compacted here, but was uploaded by a process that is known
+     * to be part of this cluster. The member may add a snapshot.
+     */
+    record Trusted(Head head) implements Found {}
+
+    /**
+     * The history ends with an entry of this member's log, but it is encrypted and the member is
+     * not. The member must not write to it.
+     *
+     * @param anchor the anchor at the end
+     */
+    record Encrypted(Head head, Anchor anchor) implements Found {}
+
+    /**
+     * The history may or may not be this cluster's, because this member does not have its last
+     * entry, either yet or any more. The member must not write to it.
+     */
+    record Unverified(Head head) implements Found {}
+}

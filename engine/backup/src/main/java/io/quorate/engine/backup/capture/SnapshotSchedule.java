@@ -1,0 +1,82 @@
+package io.quorate.engine.backup.capture;
+
+import io.quorate.engine.backup.catalog.Generation;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.time.InstantSource;
+
+/** Decides when a history needs a new snapshot. Not thread-safe. */
+final class SnapshotSchedule {
+    /** Another member's snapshot counts as abandoned if it gains no part for this long. */
+    private static final Duration ABANDONED_AFTER = Duration.ofSeconds(15);
+
+    private static final Duration MIN_BACKOFF = Duration.ofSeconds(1);
+    private static final Duration MAX_BACKOFF = Duration.ofMinutes(5);
+
+    // A log that is much larger than the state would dominate the time of a restore.
+    private static final long MIN_LOG_BYTES = 1L << 30;
+    private static final long LOG_BYTES_PER_STATE_BYTE = 4;
+
+    private final Duration interval;
+    private final InstantSource wallClock;
+    private final long memberId;
+    private final Stopwatch sinceProgress;
+    private final Stopwatch sinceAttempt;
+    private Duration backoff = Duration.ZERO;
+    private @Nullable Generation generation;
+    private int pendingParts;
+    private long logBytes;
+
+    SnapshotSchedule(Duration interval, Environment environment, long memberId) {
+        this.interval = interval;
+        this.wallClock = environment.wallClock();
+        this.memberId = memberId;
+        this.sinceProgress = new Stopwatch(environment.nanoTime());
+        this.sinceAttempt = new Stopwatch(environment.nanoTime());
+    }
+
+    /** Records the latest head. */
+    void observe(Head head) {
+        boolean isNewGeneration = !head.generation().equals(generation);
+        if (isNewGeneration) logBytes = 0;
+        if (isNewGeneration || head.pendingParts() > pendingParts) sinceProgress.restart();
+        if (head.isSnapshotComplete()) backoff = Duration.ZERO;
+        generation = head.generation();
+        pendingParts = head.pendingParts();
+    }
+
+    /** Counts the log that this member has uploaded, before compression. */
+    void onSegmentUploaded(long bytes) {
+        logBytes += bytes;
+    }
+
+    /**
+     * Records that an upload has ended. The backoff grows until a snapshot is seen in the store.
+     */
+    void onAttemptEnded() {
+        sinceAttempt.restart();
+        Duration doubled = backoff.isZero() ? MIN_BACKOFF : backoff.multipliedBy(2);
+        backoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
+    }
+
+    boolean isBackingOff() {
+        return !sinceAttempt.hasElapsed(backoff);
+    }
+
+    /** Returns whether a snapshot is due, given that this member is not uploading one. */
+    boolean isDue(Head head, long appliedIndex, long stateBytes) {
+        var last = head.generation().stamp();
+        if (!head.isSnapshotComplete()) {
+            return last.writer().memberId() == memberId
+                    || sinceProgress.hasElapsed(ABANDONED_AFTER);
+        }
+        // The age is negative if the clock has been set back.
+        Duration age = Duration.between(last.time(), wallClock.instant()).abs();
+        return appliedIndex > last.index()
+                && (age.compareTo(interval) >= 0
+                        || logBytes
+                                >= Math.max(MIN_LOG_BYTES, LOG_BYTES_PER_STATE_BYTE * stateBytes));
+    }
+}

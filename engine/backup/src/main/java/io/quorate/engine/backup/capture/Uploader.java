@@ -1,0 +1,448 @@
+package io.quorate.engine.backup.capture;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.backup.catalog.Catalog;
+import io.quorate.engine.backup.catalog.Generation;
+import io.quorate.engine.backup.catalog.Generation.Origin;
+import io.quorate.engine.backup.catalog.History;
+import io.quorate.engine.backup.catalog.SegmentName;
+import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.WriterId;
+import io.quorate.engine.backup.format.BackupWriter;
+import io.quorate.engine.backup.format.LogPoint;
+import io.quorate.engine.backup.format.Segment;
+import io.quorate.engine.backup.format.TimeMark;
+import io.quorate.spi.backup.BackupStore;
+import io.quorate.spi.storage.BackupDecorator;
+import io.quorate.spi.storage.LogEntry;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Keeps the backup store up to date with one member's log. A deterministic state machine that is
+ * driven by {@link #step}, from one thread.
+ *
+ * <p>Every member runs one. Each step derives a task from the member's {@link Match} with the
+ * store, and performs it if no other member has made progress for the task's delay:
+ *
+ * <pre>
+ * match       condition                        task                 delay on the leader
+ * ---------   ------------------------------   ------------------   -------------------
+ * Verified    the store lacks entries          APPEND               none
+ * Verified    a snapshot is due                SNAPSHOT             none
+ * Verified    the next entry is compacted      SNAPSHOT_AFTER_GAP   LAST_RESORT_DELAY
+ * Trusted     the store is behind              SNAPSHOT_AFTER_GAP   LAST_RESORT_DELAY
+ * Unverified  the store is behind              NEW_HISTORY          LAST_RESORT_DELAY
+ * Encrypted   the store is behind              NEW_HISTORY          LAST_RESORT_DELAY
+ * None                                         NEW_HISTORY          none
+ * </pre>
+ *
+ * <p>A follower waits a few seconds longer, so normally only the leader uploads. If a follower does
+ * take over, it continues without delay until it sees an upload by the leader or by a member with a
+ * lower ID. The delays only avoid duplicates: all members have the same committed entries, so any
+ * number of them may upload at once.
+ */
+final class Uploader {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
+
+    /** The intended time between steps. With the store's latency, it bounds the data loss. */
+    static final Duration STEP_INTERVAL = Duration.ofMillis(500);
+
+    /** How often a member that depends on another one's uploads lists its history. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+    /** How often every member checks for a newer history and for a lost snapshot. */
+    private static final Duration AUDIT_INTERVAL = Duration.ofSeconds(10);
+
+    private static final Duration RETENTION_INTERVAL = Duration.ofMinutes(1);
+
+    // A follower takes over after this delay plus its random share of the spread.
+    private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
+    private static final Duration TAKEOVER_SPREAD = Duration.ofSeconds(2);
+
+    /** Gives a follower that can continue the history the time to take over. */
+    private static final Duration LAST_RESORT_DELAY = Duration.ofSeconds(8);
+
+    /**
+     * How long the progress of an unverified history is a reason to wait. Either another member is
+     * uploading a backlog and will reach this member's log, or the history is another cluster's.
+     */
+    private static final Duration MAX_UNVERIFIED = Duration.ofMinutes(2);
+
+    /** Bounds a segment of entries that are too small to reach its size limit. */
+    private static final int HEAP_BYTES_PER_ENTRY = 64;
+
+    /** Leaves room in an object for the time marks. */
+    private static final int MAX_ENTRY_BYTES = BackupWriter.MAX_CONTENT_BYTES - (128 << 10);
+
+    private enum Task {
+        NONE,
+        APPEND,
+        SNAPSHOT,
+        SNAPSHOT_AFTER_GAP,
+        NEW_HISTORY
+    }
+
+    private final BackupSource source;
+    private final ApplyTimes times;
+    private final BackupStore store;
+    private final BackupWriter writer;
+    private final BackupPolicy policy;
+    private final int objectBytes;
+    private final Environment environment;
+    private final BackupStatus status;
+    private final WriterId self;
+    private final Duration takeoverDelay;
+    private final HistoryMatcher matcher;
+    private final SnapshotSchedule schedule;
+    private final BackgroundJob snapshotJob;
+    private final BackgroundJob retentionJob;
+
+    /** The time for which the task has been waiting without progress by any member. */
+    private final Stopwatch waiting;
+
+    private final Stopwatch sinceListing;
+    private final Stopwatch sinceAudit;
+    private final Stopwatch sinceUpload;
+    private final Stopwatch sinceVerified;
+    private final Stopwatch sinceRetention;
+    private Match match = new Match.None();
+    private boolean stopping;
+
+    /**
+     * Creates an uploader.
+     *
+     * @param objectBytes the size of segments and snapshot parts, before compression
+     * @param status receives the state of the backup
+     */
+    Uploader(
+            BackupSource source,
+            ApplyTimes times,
+            BackupStore store,
+            Optional<BackupDecorator> decorator,
+            BackupPolicy policy,
+            int objectBytes,
+            Environment environment,
+            BackupStatus status) {
+        this.source = source;
+        this.times = times;
+        this.store = store;
+        this.writer = new BackupWriter(store, decorator);
+        this.policy = policy;
+        this.objectBytes = objectBytes;
+        this.environment = environment;
+        this.status = status;
+        this.self = new WriterId(source.memberId(), environment.random().nextLong());
+        this.takeoverDelay =
+                TAKEOVER_DELAY.plusNanos(environment.random().nextLong(TAKEOVER_SPREAD.toNanos()));
+        this.matcher =
+                new HistoryMatcher(
+                        new Catalog(store), source, times::appliedIndex, self, writer.encrypts());
+        this.schedule =
+                new SnapshotSchedule(policy.snapshotInterval(), environment, self.memberId());
+        this.snapshotJob = new BackgroundJob(environment);
+        this.retentionJob = new BackgroundJob(environment);
+        this.waiting = newStopwatch();
+        this.sinceListing = newStopwatch();
+        this.sinceAudit = newStopwatch();
+        this.sinceUpload = newStopwatch();
+        this.sinceVerified = newStopwatch();
+        this.sinceRetention = newStopwatch();
+        sinceAudit.expire();
+    }
+
+    private Stopwatch newStopwatch() {
+        return new Stopwatch(environment.nanoTime());
+    }
+
+    /** Does the work that is due, for at most a few seconds plus the store's latency. */
+    void step() {
+        try {
+            if (snapshotJob.pollFinished()) {
+                schedule.onAttemptEnded();
+                sinceListing.expire();
+                sinceRetention.expire();
+            }
+            Task task = nextTask();
+            boolean isOwnTurn = isOwnTurn(task);
+            if (isOwnTurn && task == Task.NEW_HISTORY) sinceAudit.expire();
+            if (isListingDue(task, isOwnTurn)) {
+                list();
+                task = nextTask();
+                isOwnTurn = isOwnTurn(task);
+            }
+            // Before the upload, which fails if the store is full.
+            if (isOwnTurn || isLeader() || status.isUploading()) applyRetentionIfDue();
+            if (isOwnTurn) perform(task);
+            else if (task == Task.NONE) waiting.restart();
+        } catch (IOException | RuntimeException e) {
+            // All members wait again, so that they do not all upload when an outage ends.
+            waiting.restart();
+            status.setUploading(false);
+            environment.onFailure().accept(e);
+        }
+    }
+
+    /** Takes the last step, in which any member uploads the entries that the store lacks. */
+    void finish() {
+        stopping = true;
+        step();
+    }
+
+    private Task nextTask() {
+        long applied = times.appliedIndex();
+        if (!(match instanceof Match.Found found)) return lastResort(Task.NEW_HISTORY);
+        Head head = found.head();
+        if (match instanceof Match.Verified) {
+            if (head.index() < applied
+                    && readEntries(head.index() + 1, head.index() + 1).isEmpty()) {
+                return lastResort(Task.SNAPSHOT_AFTER_GAP);
+            }
+            if (canStartSnapshot()
+                    && !stopping
+                    && schedule.isDue(head, applied, source.stateBytes())) {
+                return Task.SNAPSHOT;
+            }
+            return head.index() < applied ? Task.APPEND : Task.NONE;
+        }
+        if (head.index() > applied || (head.index() == applied && head.snapshot().isPresent())) {
+            return Task.NONE;
+        }
+        return lastResort(
+                match instanceof Match.Trusted ? Task.SNAPSHOT_AFTER_GAP : Task.NEW_HISTORY);
+    }
+
+    /** Without a leader, the followers' delays would run out and they would all start at once. */
+    private Task lastResort(Task task) {
+        return canStartSnapshot() && source.leader() != 0 ? task : Task.NONE;
+    }
+
+    private boolean canStartSnapshot() {
+        return !snapshotJob.isBusy() && !schedule.isBackingOff();
+    }
+
+    private boolean isOwnTurn(Task task) {
+        Duration delay = isLeader() ? Duration.ZERO : takeoverDelay;
+        return switch (task) {
+            case NONE -> false;
+            case APPEND, SNAPSHOT -> status.isUploading() || stopping || waiting.hasElapsed(delay);
+            case SNAPSHOT_AFTER_GAP, NEW_HISTORY ->
+                    waiting.hasElapsed(
+                            match instanceof Match.None ? delay : delay.plus(LAST_RESORT_DELAY));
+        };
+    }
+
+    private boolean isLeader() {
+        return source.leader() == self.memberId();
+    }
+
+    private boolean isListingDue(Task task, boolean isOwnTurn) {
+        if (sinceListing.hasElapsed(AUDIT_INTERVAL) || sinceAudit.hasElapsed(AUDIT_INTERVAL)) {
+            return true;
+        }
+        // Only a steady stream of segments is uploaded without a listing. During a pause, a clone
+        // of this cluster could have continued the history.
+        boolean isSteady =
+                task == Task.APPEND
+                        && status.isUploading()
+                        && !sinceUpload.hasElapsed(POLL_INTERVAL);
+        if (isOwnTurn && !isSteady) return true;
+        boolean isSettled =
+                match instanceof Match.Verified(Head head, var _)
+                        && (head.isSnapshotComplete() || snapshotJob.isBusy())
+                        && (task == Task.NONE || isLeader());
+        return !isSettled && sinceListing.hasElapsed(POLL_INTERVAL);
+    }
+
+    /** Replaces this member's view of the store, even if the store has less than it had. */
+    private void list() throws IOException {
+        boolean isAudit = sinceAudit.hasElapsed(AUDIT_INTERVAL);
+        Match listed = isAudit ? matcher.search() : matcher.update(match);
+        if (isAudit) sinceAudit.restart();
+        sinceListing.restart();
+        if (!(listed instanceof Match.Unverified)) sinceVerified.restart();
+        if (listed instanceof Match.Found found) {
+            List<WriterId> writers =
+                    match instanceof Match.Found previous
+                            ? found.head().writersSince(previous.head())
+                            : List.of(found.head().end().writer());
+            writers.stream().filter(other -> !other.equals(self)).forEach(this::onUploadBy);
+        }
+        if (!(listed instanceof Match.Verified)) status.setUploading(false);
+        setMatch(listed);
+    }
+
+    private void onUploadBy(WriterId other) {
+        if (!sinceVerified.hasElapsed(MAX_UNVERIFIED)) waiting.restart();
+        boolean takesPrecedence =
+                other.memberId() == source.leader()
+                        || Long.compareUnsigned(other.memberId(), self.memberId()) < 0;
+        if (takesPrecedence && !isLeader()) status.setUploading(false);
+    }
+
+    private void setMatch(Match newMatch) {
+        match = newMatch;
+        if (newMatch instanceof Match.Found found) schedule.observe(found.head());
+        status.update(newMatch);
+    }
+
+    private void perform(Task task) throws IOException {
+        switch (task) {
+            case NONE -> {}
+            case APPEND -> appendThrough(times.seal());
+            case SNAPSHOT -> {
+                // A backlog goes first, so that the snapshot is not held open meanwhile.
+                if (appendThrough(times.seal())) startGeneration(Origin.CONTINUATION);
+            }
+            // A member that is cut off from its cluster must not supersede what the others wrote.
+            case SNAPSHOT_AFTER_GAP, NEW_HISTORY -> {
+                if (!source.catchUp()) waiting.restart();
+                else startGeneration(task == Task.NEW_HISTORY ? Origin.FIRST : Origin.GAP);
+            }
+        }
+    }
+
+    /**
+     * Uploads the log up to an index.
+     *
+     * @return false if entries are unavailable, or if it is time to list the store again
+     */
+    private boolean appendThrough(long index) throws IOException {
+        Stopwatch duration = newStopwatch();
+        while (match instanceof Match.Verified verified && verified.head().index() < index) {
+            if (duration.hasElapsed(POLL_INTERVAL)) return false;
+            List<LogEntry> entries = readEntries(verified.head().index() + 1, index);
+            if (entries.isEmpty()) return false;
+            append(verified, entries);
+        }
+        return true;
+    }
+
+    /** Returns the entries for one segment, or none if the first is compacted or too large. */
+    private List<LogEntry> readEntries(long first, long last) {
+        long maxEntries = objectBytes / HEAP_BYTES_PER_ENTRY;
+        List<LogEntry> entries =
+                source.read(first, Math.min(last, first + maxEntries - 1), objectBytes);
+        return entries.isEmpty() || entries.getFirst().data().length > MAX_ENTRY_BYTES
+                ? List.of()
+                : entries;
+    }
+
+    private void append(Match.Verified verified, List<LogEntry> entries) throws IOException {
+        Head head = verified.head();
+        long last = entries.getLast().index();
+        List<TimeMark> marks = times.marks(head.index() + 1, last);
+        Anchor anchor = verified.anchor().advance(entries);
+        long revision = Math.max(head.end().revision(), times.revisionAt(last));
+        SegmentName name =
+                head.nextSegment(
+                        new Stamp(
+                                last,
+                                revision,
+                                marks.getLast().time(),
+                                anchor.fingerprint(),
+                                self));
+        var segment =
+                new Segment(new LogPoint(head.index(), verified.anchor().digest()), entries, marks);
+        writer.writeSegment(name, segment);
+        schedule.onSegmentUploaded(segment.encodedBytes());
+        onUploaded(head.append(name), anchor);
+    }
+
+    private void onUploaded(Head head, Anchor anchor) {
+        setMatch(new Match.Verified(head, anchor));
+        status.setUploading(true);
+        sinceUpload.restart();
+        waiting.restart();
+    }
+
+    /** Starts a generation at the current state. Its log is uploaded alongside its snapshot. */
+    private void startGeneration(Origin origin) throws IOException {
+        BackupSource.Snapshot snapshot = source.openSnapshot();
+        try {
+            long index = snapshot.position().index();
+            Optional<Head> previous = Optional.empty();
+            if (origin != Origin.FIRST) {
+                if (origin == Origin.CONTINUATION && !appendThrough(index)) return;
+                previous = Optional.of(((Match.Found) match).head());
+                // On a full disk, the state store lags behind the applied entries.
+                if (previous.get().index() > index) return;
+            }
+            Anchor anchor = Anchor.find(source, index);
+            var stamp =
+                    new Stamp(
+                            index,
+                            snapshot.revision(),
+                            snapshotTime(previous, index),
+                            anchor.fingerprint(),
+                            self);
+            var generation =
+                    new Generation(
+                            previous.map(Head::history).orElseGet(this::newHistory), stamp, origin);
+            writer.writeStart(generation);
+            onGenerationStarted(generation, previous);
+            Optional<Generation> restorable =
+                    previous.filter(_ -> origin == Origin.CONTINUATION).flatMap(Head::snapshot);
+            onUploaded(new Head(generation, restorable, 0, List.of()), anchor);
+            var upload = new SnapshotUpload(store, writer, generation, objectBytes, newStopwatch());
+            snapshotJob.start(() -> upload.run(snapshot, anchor));
+        } finally {
+            if (!snapshotJob.isBusy()) snapshot.close();
+        }
+    }
+
+    /** Orders a second attempt at the same index after the first, despite clock skew. */
+    private Instant snapshotTime(Optional<Head> previous, long index) {
+        Instant now = environment.wallClock().instant();
+        return previous.map(head -> head.generation().stamp())
+                .filter(stamp -> stamp.index() == index && !now.isAfter(stamp.time()))
+                .map(stamp -> stamp.time().plusMillis(1))
+                .orElse(now);
+    }
+
+    private History newHistory() {
+        return new History(
+                matcher.creationTime(environment.wallClock().instant()),
+                source.clusterId(),
+                environment.random().nextLong(),
+                writer.encrypts());
+    }
+
+    private void onGenerationStarted(Generation generation, Optional<Head> previous) {
+        var fields =
+                LogFields.of(
+                        "history",
+                        generation.history().id(),
+                        "revision",
+                        generation.stamp().revision());
+        if (previous.isEmpty()) {
+            LOG.log(INFO, "started a new backup history", fields);
+        } else if (generation.origin() == Origin.GAP) {
+            status.onGap();
+            fields.put("last-revision-before-gap", previous.get().end().revision());
+            LOG.log(
+                    WARNING,
+                    "the backup has a gap, because entries could not be uploaded before they were compacted",
+                    fields);
+        }
+    }
+
+    private void applyRetentionIfDue() {
+        var _ = retentionJob.pollFinished();
+        if (match instanceof Match.Verified(Head head, var _)
+                && sinceRetention.hasElapsed(RETENTION_INTERVAL)
+                && !retentionJob.isBusy()
+                && !stopping) {
+            sinceRetention.restart();
+            Instant cutoff = environment.wallClock().instant().minus(policy.retention());
+            retentionJob.start(() -> new Retention(store).apply(head.history(), cutoff));
+        }
+    }
+}
