@@ -76,6 +76,8 @@ neighbour        puts with and without a noisy neighbour that sends 10,000 puts 
                  against a rate limit of 1,000 (--limits, Quorate only)
   --clients LIST      requests in flight (100)
 snapshot         snapshot download of a database with --keys (100000)
+backup           puts from --clients (100) on --members (3) without and with --backup-url;
+                 then kills all members and restores the backup (Quorate only)
 fsyncs           WAL fsyncs per put, with --clients (1,10,100,1000)
 start            time from process start to the first Range response, and idle memory
   --keys N            also restart with N keys (0)

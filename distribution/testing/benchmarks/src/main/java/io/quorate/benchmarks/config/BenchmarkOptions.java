@@ -31,6 +31,7 @@ public final class BenchmarkOptions {
         V2(3, 10_000, 100, 5, 10),
         NEIGHBOUR(3, 10_000, 100, 8, 2),
         SNAPSHOT(3, 100_000, 64, 1, 5),
+        BACKUP(4, 10_000, 100, 15, 15),
         FSYNCS(1, 10_000, 64, 1, 3),
         START(5, 0, 64, 1, 1),
         MEMORY(1, 1_000_000, 64, 1, 1),
@@ -62,7 +63,16 @@ public final class BenchmarkOptions {
 
         private int defaultMembers() {
             return switch (this) {
-                case PRODUCTION, STEADY, RESTART, GAP, IDLE, FAILOVER, OVERLOAD, FOOTPRINT -> 3;
+                case PRODUCTION,
+                        STEADY,
+                        RESTART,
+                        GAP,
+                        IDLE,
+                        FAILOVER,
+                        OVERLOAD,
+                        FOOTPRINT,
+                        BACKUP ->
+                        3;
                 default -> 1;
             };
         }
@@ -410,6 +420,7 @@ public final class BenchmarkOptions {
                             profiles.size() * V2LoadGenerator.Kind.values().length * windowSeconds
                                     + 10 * populateSeconds;
                     case NEIGHBOUR -> warmUp.toSeconds() + 10 * duration.toSeconds();
+                    case BACKUP -> 2.2 * windowSeconds + startupSeconds;
                     case CONNECTION_CAPACITY -> 10;
                     case SNAPSHOT, LIST, KEY_CAPACITY -> windowSeconds + populateSeconds;
                     case START, MEMORY ->

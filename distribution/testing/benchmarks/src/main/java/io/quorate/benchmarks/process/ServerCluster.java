@@ -80,6 +80,16 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
+    /** Bootstraps a cluster whose members have these flags in addition to the configured ones. */
+    public static ServerCluster withFlags(
+            BenchmarkOptions options, BenchmarkOptions.Server server, List<String> extraFlags)
+            throws IOException {
+        List<String> flags = new ArrayList<>(extraFlags);
+        flags.addAll(options.serverFlags());
+        List<ServerProcess.Member> members = ServerProcess.Member.allocate(options.members());
+        return new ServerCluster(options, server, List.of(), flags, members, members.size());
+    }
+
     /**
      * Bootstraps a cluster that requires mutual TLS. The methods of this class that send requests
      * cannot be used with it.

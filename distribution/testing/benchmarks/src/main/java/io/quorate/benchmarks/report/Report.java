@@ -50,6 +50,9 @@ public final class Report {
         FIRST_RESPONSE("ms to first response", false),
         CPU_MILLIS("CPU ms to first response", false),
         LONGEST_GAP("longest gap ms", false),
+        LOST_WRITES("ms of writes lost", false),
+        PEAK_LAG("peak backup lag ms", false),
+        REPLAY_SPEED("times the write speed", true),
         RELATIVE_THROUGHPUT("relative throughput", true);
 
         private final String label;

@@ -70,6 +70,7 @@ public final class BenchmarkRunner {
             case V2 -> LoadScenarios::measureV2;
             case NEIGHBOUR -> NoisyNeighbourScenario::measure;
             case SNAPSHOT -> SnapshotScenario::measure;
+            case BACKUP -> new BackupScenario();
             case START, MEMORY -> StartupScenario::measure;
             case FAILOVER -> FailoverScenario::measure;
             case CATCH_UP -> CatchUpScenario::measure;

@@ -44,7 +44,7 @@ public final class Exec {
                 }
             }
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
+                Processes.kill(process);
                 throw new AssertionError(
                         "still running after " + TIMEOUT_SECONDS + " s: " + command);
             }

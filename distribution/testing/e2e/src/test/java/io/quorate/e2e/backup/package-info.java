@@ -1,0 +1,2 @@
+/** Continuous backup, point-in-time restore and the runbooks that describe them. */
+package io.quorate.e2e.backup;
