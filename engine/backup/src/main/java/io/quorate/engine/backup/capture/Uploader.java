@@ -114,6 +114,7 @@ final class Uploader {
     private final Stopwatch sinceVerified;
     private final Stopwatch sinceRetention;
     private Match match = new Match.None();
+    private boolean hasListed;
     private boolean stopping;
 
     /**
@@ -267,6 +268,10 @@ final class Uploader {
         Match listed = isAudit ? matcher.search() : matcher.update(match);
         if (isAudit) sinceAudit.restart();
         sinceListing.restart();
+        // The first request can take seconds on all members alike, while a plugin loads its client.
+        // If that counted as waiting for the leader, each of them would start a history.
+        if (!hasListed) waiting.restart();
+        hasListed = true;
         if (!(listed instanceof Match.Unverified)) sinceVerified.restart();
         if (listed instanceof Match.Found found) {
             List<WriterId> writers =
