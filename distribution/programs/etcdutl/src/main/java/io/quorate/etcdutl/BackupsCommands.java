@@ -199,11 +199,13 @@ final class BackupsCommands {
             throw ExitException.badArguments(
                     "specify only one of --to-revision, --to-time and --to-index");
         }
-        if (flags.isSet(TO_REVISION))
+        if (flags.isSet(TO_REVISION)) {
             return new RestoreTarget.Revision(positive(flags, TO_REVISION));
+        }
         if (flags.isSet(TO_INDEX)) return new RestoreTarget.Index(positive(flags, TO_INDEX));
-        if (flags.isSet(TO_TIME))
+        if (flags.isSet(TO_TIME)) {
             return new RestoreTarget.Time(parseTime(flags.getString(TO_TIME)));
+        }
         return new RestoreTarget.Latest();
     }
 

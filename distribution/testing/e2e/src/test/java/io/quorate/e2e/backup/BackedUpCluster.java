@@ -164,6 +164,14 @@ final class BackedUpCluster {
                         && maxMetric("quorate_backup_last_snapshot_timestamp_seconds") > 0);
     }
 
+    /** Returns how often the members have logged a text, over all their starts. */
+    long countLogLines(String text) {
+        return members.stream()
+                .flatMap(member -> member.log().lines())
+                .filter(line -> line.contains(text))
+                .count();
+    }
+
     /** Polls a condition. A timeout fails the test with the logs of all members. */
     void await(BooleanSupplier condition) {
         cluster.await(condition);

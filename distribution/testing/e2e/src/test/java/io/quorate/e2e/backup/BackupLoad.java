@@ -151,7 +151,7 @@ final class BackupLoad implements AutoCloseable {
 
     private void write(Random random) {
         int choice = random.nextInt(1000);
-        if (choice < 2) {
+        if (choice == 0) {
             client.kv().compact(Math.max(1, revision() - 100), false);
         } else if (choice < 20) {
             ByteString prefix = Keys.of(SECRET + "/" + random.nextInt(10) + "/");

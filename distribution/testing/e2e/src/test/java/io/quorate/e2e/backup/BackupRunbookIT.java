@@ -94,8 +94,9 @@ final class BackupRunbookIT {
     void documentedProceduresRecoverTheData() {
         for (ServiceHost host : hosts) follow(host, BACKUP, "Enable the backup");
         try (Client client = connect()) {
-            for (int i = 0; i < ORDERS; i++)
+            for (int i = 0; i < ORDERS; i++) {
                 client.kv().put(PREFIX + i, BackupLoad.SECRET + "\n" + i);
+            }
         }
         long beforeDeletion = recoverDeletedKeys();
         inspectBackupDuringOutage();

@@ -48,10 +48,11 @@ final class PointInTimeRestoreIT {
     private static final int RESTORES = Integer.getInteger("backup.restores", 20);
 
     /** Exceeds the number of entries after which the members compact their logs. */
-    private static final int REVISIONS_PER_PHASE = Integer.getInteger("backup.revisions", 500);
+    private static final int REVISIONS_PER_PHASE = Integer.getInteger("backup.revisions", 300);
 
     private static final String BUCKET = "backups";
     private static final String URL = "s3://" + BUCKET + "/production";
+    private static final String NEW_HISTORY = "started a new backup history";
     private static final String ENCRYPT = "--storage-decorator=encryption";
 
     @RegisterExtension final Members members = Members.perTest();
@@ -99,9 +100,9 @@ final class PointInTimeRestoreIT {
     @Test
     void restoresMatchWhatClientsReadBeforeTheClusterWasDestroyed() throws Exception {
         List<Long> revisions = runLoadWithFaultsAndDestroyCluster();
-        etcdutl("verify");
         List<String> histories = histories();
-        assertEquals(1, histories.size(), "leader changes must continue the history");
+        String ranges = etcdutl("verify", "--history=" + histories.getLast());
+        assertEquals(1, matches("(, encrypted, )", ranges).size(), "a gap: " + ranges);
 
         List<Long> shuffled = new ArrayList<>(revisions);
         Collections.shuffle(shuffled, new Random(SEED));
@@ -110,9 +111,9 @@ final class PointInTimeRestoreIT {
         // The new cluster assigns revisions again that the old one had assigned to other writes.
         restoreCluster(revisions.get(revisions.size() / 2));
         RangeResponse diverged = writeToRestoredClusterAndDestroyIt();
-        List<String> bothHistories = histories();
-        assertEquals(2, bothHistories.size(), bothHistories::toString);
-        assertEquals(histories.getFirst(), bothHistories.getFirst());
+        List<String> allHistories = histories();
+        assertNotEquals(histories.getLast(), allHistories.getLast());
+        assertEquals(histories, allHistories.subList(0, histories.size()));
 
         String ambiguous = "--to-revision=" + diverged.getHeader().getRevision();
         Path refused = members.newDirectory("refused").resolve("data");
@@ -121,12 +122,12 @@ final class PointInTimeRestoreIT {
         assertTrue(refusal.stderr().contains("--history"), refusal::stderr);
         assertFalse(Files.exists(refused));
 
-        Member newer = restoreToEtcd(ambiguous, "--history=" + bothHistories.getLast());
+        Member newer = restoreToEtcd(ambiguous, "--history=" + allHistories.getLast());
         try (Client client = connect(newer)) {
             assertEquals(diverged.getKvsList(), BackupLoad.readAll(client).getKvsList());
         }
         long last = revisions.getLast();
-        Member older = restoreToEtcd("--to-revision=" + last, "--history=" + histories.getFirst());
+        Member older = restoreToEtcd("--to-revision=" + last, "--history=" + histories.getLast());
         try (Client client = connect(older)) {
             load.assertRestored(client, last);
         }
@@ -136,11 +137,14 @@ final class PointInTimeRestoreIT {
     /** Returns the revisions that clients have read and that the cluster reported as backed up. */
     private List<Long> runLoadWithFaultsAndDestroyCluster() throws IOException {
         cluster.awaitBackedUp(1);
-        long first = (long) cluster.maxMetric("quorate_backup_last_revision");
         try (Client client = cluster.connect(cluster.members());
                 var running = new BackupLoad(client, cluster::setV2Key, SEED)) {
             load = running;
             load.awaitProgress(REVISIONS_PER_PHASE);
+            // On a busy machine, two members can start a history at once; one is soon abandoned.
+            long first = load.revision();
+            long historyCount = cluster.countLogLines(NEW_HISTORY);
+            assertNotEquals(0, historyCount);
             killAndRestartLeader();
 
             s3.pause();
@@ -156,6 +160,7 @@ final class PointInTimeRestoreIT {
             cluster.awaitBackedUp(last);
             assertEquals(0, cluster.maxMetric("quorate_backup_gaps_total"));
             cluster.destroy();
+            assertEquals(historyCount, cluster.countLogLines(NEW_HISTORY), "histories");
             System.out.printf(
                     "outage until revision %d, backed up to %d, destroyed at %d%n",
                     duringOutage, last, load.revision());

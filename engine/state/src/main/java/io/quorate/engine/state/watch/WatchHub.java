@@ -228,7 +228,9 @@ public final class WatchHub implements AutoCloseable {
     private boolean tryDispatchInline() {
         EventHistory.Node newest = history.newest();
         if ((long) watcherCount * newest.events.size() > MAX_INLINE_DISPATCH_WORK
-                || !lock.tryLock()) return false;
+                || !lock.tryLock()) {
+            return false;
+        }
         Set<WatchStream> streamsToWake = new LinkedHashSet<>();
         try {
             if (lastDispatched == null || lastDispatched.next != newest) return false;
