@@ -52,6 +52,7 @@
     <module>engine/services/v2</module>
     <module>engine/server</module>
     <module>engine/services/host</module>
+    <module>engine/tracing</module>
     <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
     <module>engine/testing/fixtures</module>
     <module>backends/memory</module>
@@ -104,6 +105,9 @@
     <nimbus.version>10.10</nimbus.version>
     <unboundid.version>7.0.6</unboundid.version>
     <awssdk.version>2.59.7</awssdk.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <!-- The OTLP messages, for the collector in the tests. -->
+    <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <logback.version>1.6.8</logback.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -394,6 +398,23 @@
         <version>${hdrhistogram.version}</version>
       </dependency>
       <dependency>
+        <groupId>io.opentelemetry</groupId>
+        <artifactId>opentelemetry-exporter-otlp</artifactId>
+        <version>${opentelemetry.version}</version>
+        <exclusions>
+          <!-- Spans are sent with the project's gRPC client (ADR 40). -->
+          <exclusion>
+            <groupId>io.opentelemetry</groupId>
+            <artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry.proto</groupId>
+        <artifactId>opentelemetry-proto</artifactId>
+        <version>${opentelemetry-proto.version}</version>
+      </dependency>
+      <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
@@ -674,6 +695,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-service-host</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-tracing</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -13,8 +13,8 @@
   <description>One cluster member: drives Raft over the storage and transport SPIs and applies committed entries.</description>
 
   <properties>
-    <!-- Tests capture the output of System.Logger. -->
-    <test.jvm.args>--add-modules java.logging --add-reads io.quorate.engine.node=java.logging</test.jvm.args>
+    <!-- Tests capture the output of System.Logger, and count allocated bytes. -->
+    <test.jvm.args>--add-modules java.logging,jdk.management --add-reads io.quorate.engine.node=java.logging,java.management,jdk.management</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -89,4 +89,26 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--add-modules</arg>
+                <arg>jdk.management</arg>
+                <arg>--add-reads</arg>
+                <arg>io.quorate.engine.node=java.management,jdk.management</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

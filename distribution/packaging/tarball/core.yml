@@ -6,4 +6,5 @@ without:
   - transports/http2
   - engine/v2
   - engine/service-host
+  - engine/tracing
   - distribution/packager

@@ -17,6 +17,8 @@
     <home>${project.build.directory}/quorate</home>
     <!-- Kept off the module path; a member loads them only if it has service plugins (ADR 34). -->
     <service-host.artifacts>quorate-engine-service-host,helidon-webserver-grpc,helidon-webserver-http2,helidon-http-http2,helidon-grpc-core,helidon-tracing,helidon-config-metadata,grpc-services</service-host.artifacts>
+    <!-- Likewise, loaded only if distributed tracing is enabled (ADR 40). -->
+    <tracing.artifacts>quorate-engine-tracing,opentelemetry-api,opentelemetry-common,opentelemetry-context,opentelemetry-exporter-common,opentelemetry-exporter-otlp,opentelemetry-exporter-otlp-common,opentelemetry-sdk-common,opentelemetry-sdk-logs,opentelemetry-sdk-metrics,opentelemetry-sdk-trace</tracing.artifacts>
   </properties>
 
   <dependencies>
@@ -44,6 +46,10 @@
       <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-service-host</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-tracing</artifactId>
+    </dependency>
     <!-- Not copied to lib; see the execution below. -->
     <dependency>
       <groupId>io.quorate</groupId>
@@ -66,7 +72,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeArtifactIds>${service-host.artifacts}</excludeArtifactIds>
+              <excludeArtifactIds>${service-host.artifacts},${tracing.artifacts}</excludeArtifactIds>
               <outputDirectory>${home}/lib</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
@@ -81,6 +87,19 @@
               <includeScope>runtime</includeScope>
               <includeArtifactIds>${service-host.artifacts}</includeArtifactIds>
               <outputDirectory>${home}/lib/service-host</outputDirectory>
+              <overWriteSnapshots>true</overWriteSnapshots>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tracing</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includeArtifactIds>${tracing.artifacts}</includeArtifactIds>
+              <outputDirectory>${home}/lib/tracing</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>

@@ -50,6 +50,7 @@ public final class Assemble {
                 List.of(
                         home.resolve("lib"),
                         home.resolve("lib/service-host"),
+                        home.resolve("lib/tracing"),
                         home.resolve("maven")),
                 home.resolve("licenses"));
         for (Path jar : listJars(home.resolve("lib"))) removeSignature(jar);
@@ -173,6 +174,7 @@ public final class Assemble {
                             Map.entry("standalone", "Apache-2.0"),
                             Map.entry("jcl", "Apache-2.0"),
                             Map.entry("grpc", "Apache-2.0"),
+                            Map.entry("opentelemetry", "Apache-2.0"),
                             Map.entry("protobuf", "BSD-3-Clause"),
                             Map.entry("proto", "Apache-2.0"),
                             Map.entry("guava", "Apache-2.0"),

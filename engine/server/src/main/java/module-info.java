@@ -41,6 +41,7 @@ module io.quorate.engine.server {
 
     uses io.quorate.engine.service.extension.HttpExtension;
     uses io.quorate.engine.service.extension.ServiceHost;
+    uses io.quorate.engine.service.tracing.TracerProvider;
     uses io.quorate.spi.admission.AdmissionProvider;
     uses io.quorate.spi.audit.AuditProvider;
     uses io.quorate.spi.authentication.AuthenticationProvider;

@@ -14,4 +14,5 @@ module io.quorate.engine.service {
 
     exports io.quorate.engine.service.policy;
     exports io.quorate.engine.service.extension;
+    exports io.quorate.engine.service.tracing;
 }

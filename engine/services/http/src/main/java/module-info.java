@@ -7,6 +7,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.engine.service.http {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;
+    requires transitive io.quorate.engine.service;
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.api.metrics;
     requires io.helidon.http;

@@ -77,7 +77,10 @@ final class ModuleRemover {
 
     private static void checkRequiredModules(Path libDirectory) {
         ModuleFinder remainingModules =
-                ModuleFinder.of(libDirectory, libDirectory.resolve("service-host"));
+                ModuleFinder.of(
+                        libDirectory,
+                        libDirectory.resolve("service-host"),
+                        libDirectory.resolve("tracing"));
         ModuleFinder allModules = ModuleFinder.compose(remainingModules, ModuleFinder.ofSystem());
         Set<String> unsatisfiedRequires = new TreeSet<>();
         for (ModuleReference module : remainingModules.findAll()) {

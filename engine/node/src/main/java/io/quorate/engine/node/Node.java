@@ -353,6 +353,11 @@ public final class Node implements AutoCloseable {
         return components.leases.grant(id, ttlSeconds, caller);
     }
 
+    /** Returns the command that {@link #grantLease(long, long, Caller)} proposes. */
+    public Command.LeaseGrant newLeaseGrant(long id, long ttlSeconds) {
+        return components.leases.newGrant(id, ttlSeconds);
+    }
+
     /** Grants a lease without credentials. See {@link #grantLease(long, long, Caller)}. */
     public CompletableFuture<Result> grantLease(long id, long ttlSeconds) {
         return grantLease(id, ttlSeconds, Caller.ANONYMOUS);

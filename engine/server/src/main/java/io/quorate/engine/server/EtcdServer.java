@@ -30,6 +30,7 @@ import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.transport.TransportException;
 
@@ -64,6 +65,7 @@ public final class EtcdServer implements AutoCloseable {
     private final Optional<AuthenticationPlugins> authenticationPlugins;
     private final Optional<AdmissionChain> admission;
     private final Optional<ContinuousBackup> backup;
+    private final Optional<Tracer> tracer;
 
     /** Opens storage and starts the node. The order of the calls is the start-up order. */
     private EtcdServer(ServerConfig config, ServerComponent component) {
@@ -72,6 +74,7 @@ public final class EtcdServer implements AutoCloseable {
         this.authenticationPlugins = component.authenticationPlugins();
         this.admission = component.admission();
         this.backup = component.backup();
+        this.tracer = component.tracer();
         this.peerHttp = component.peerHttp();
         this.peerNetwork = component.peerNetwork();
         this.stores = StartException.wrapConfigErrors(component::stores);
@@ -167,12 +170,14 @@ public final class EtcdServer implements AutoCloseable {
         Optional<AuthenticationPlugins> authenticationPlugins = Optional.empty();
         Optional<AdmissionChain> admission = Optional.empty();
         Optional<ContinuousBackup> backup = Optional.empty();
+        Optional<Tracer> tracer = Optional.empty();
         EtcdServer server;
         try {
             authenticationPlugins =
                     StartException.wrapConfigErrors(component::authenticationPlugins);
             admission = StartException.wrapConfigErrors(component::admission);
             backup = StartException.wrapConfigErrors(component::backup);
+            tracer = StartException.wrapConfigErrors(component::tracer);
             StartException.runWrappingConfigErrors(component.extensionListeners()::openPlugins);
             server = new EtcdServer(config, component);
         } catch (RuntimeException | Error e) {
@@ -180,6 +185,7 @@ public final class EtcdServer implements AutoCloseable {
             component.extensionListeners().close();
             admission.ifPresent(AdmissionChain::close);
             backup.ifPresent(ContinuousBackup::close);
+            tracer.ifPresent(Tracer::close);
             policies.audit().ifPresent(AuditTrail::close);
             throw e;
         }
@@ -275,6 +281,7 @@ public final class EtcdServer implements AutoCloseable {
                 peerHttp.close();
                 admission.ifPresent(AdmissionChain::close);
                 authenticationPlugins.ifPresent(AuthenticationPlugins::close);
+                tracer.ifPresent(Tracer::close);
                 for (String address : peerNetwork.addresses()) {
                     LOG.log(INFO, "stopped serving peer traffic", LogFields.of("address", address));
                 }

@@ -76,7 +76,8 @@ class AuditTest {
                                 Optional.of("acme"),
                                 settings),
                         List.of(),
-                        Admission.NONE),
+                        Admission.NONE,
+                        Optional.empty()),
                 Optional.empty(),
                 List.of());
     }

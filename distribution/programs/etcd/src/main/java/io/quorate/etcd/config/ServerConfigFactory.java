@@ -33,6 +33,7 @@ import io.quorate.etcd.flags.BackupFlags;
 import io.quorate.etcd.flags.ExperimentalFlags;
 import io.quorate.etcd.flags.ExtensionFlags;
 import io.quorate.etcd.flags.FeatureGates;
+import io.quorate.etcd.flags.ObservabilityFlags;
 import io.quorate.etcd.flags.ParsedFlags;
 import io.quorate.etcd.flags.ServerFlag;
 import io.quorate.etcd.flags.ServerFlag.Support;
@@ -143,7 +144,11 @@ public final class ServerConfigFactory {
                         values.bool("memory-mlock"),
                         values.integer("bootstrap-defrag-threshold-megabytes"),
                         memoryLimitBytes()),
-                new Policies(buildAuditConfig(), requestLimits(), AdmissionFlags.of(values)),
+                new Policies(
+                        buildAuditConfig(),
+                        requestLimits(),
+                        AdmissionFlags.of(values),
+                        ObservabilityFlags.tracing(values)),
                 BackupFlags.of(values),
                 FeatureGates.list(featureGates()));
     }

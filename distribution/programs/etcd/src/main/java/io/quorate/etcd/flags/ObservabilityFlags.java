@@ -1,13 +1,16 @@
 package io.quorate.etcd.flags;
 
+import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.service.tracing.TracingConfig;
 import io.quorate.etcd.flags.ServerFlag.Section;
 import io.quorate.etcd.flags.ServerFlag.Support;
 import io.quorate.etcd.flags.ServerFlag.Type;
 
 import java.util.List;
+import java.util.Optional;
 
 /** Flags for metrics, logging and tracing. */
-final class ObservabilityFlags {
+public final class ObservabilityFlags {
     /** The flags, in the order of the help text. */
     static final List<ServerFlag> ALL =
             List.of(
@@ -114,18 +117,17 @@ final class ObservabilityFlags {
                             Type.BOOL,
                             "false",
                             "",
-                            Support.NO_EFFECT,
-                            "Export traces to a collector.",
-                            "No traces are exported; use --metrics=extensive for request"
-                                    + " latencies."),
+                            Support.SUPPORTED,
+                            "Export the spans of requests to an OpenTelemetry collector.",
+                            "Spans contain keys, and are sent without TLS."),
                     ServerFlag.of(
                             "distributed-tracing-address",
                             Section.TRACING,
                             Type.STRING,
                             "localhost:4317",
                             "",
-                            Support.NO_EFFECT,
-                            "Address of the trace collector.",
+                            Support.SUPPORTED,
+                            "Host and port at which the collector receives OTLP over gRPC.",
                             "Only used with --enable-distributed-tracing."),
                     ServerFlag.of(
                             "distributed-tracing-service-name",
@@ -133,7 +135,7 @@ final class ObservabilityFlags {
                             Type.STRING,
                             "etcd",
                             "",
-                            Support.NO_EFFECT,
+                            Support.SUPPORTED,
                             "Service name reported in traces.",
                             "Only used with --enable-distributed-tracing."),
                     ServerFlag.of(
@@ -142,7 +144,7 @@ final class ObservabilityFlags {
                             Type.STRING,
                             "",
                             "",
-                            Support.NO_EFFECT,
+                            Support.SUPPORTED,
                             "Instance ID reported in traces.",
                             "Only used with --enable-distributed-tracing."),
                     ServerFlag.of(
@@ -151,9 +153,28 @@ final class ObservabilityFlags {
                             Type.INTEGER,
                             "0",
                             "",
-                            Support.NO_EFFECT,
-                            "Number of traces sampled per million.",
+                            Support.SUPPORTED,
+                            "Number of traces per million requests without a parent span, from 0 to 1000000.",
                             "Only used with --enable-distributed-tracing."));
 
     private ObservabilityFlags() {}
+
+    /**
+     * Returns the tracing settings, or empty if tracing is disabled.
+     *
+     * @throws ConfigException if tracing is enabled and the sampling rate is out of range
+     */
+    public static Optional<TracingConfig> tracing(ParsedFlags values) {
+        if (!values.bool("enable-distributed-tracing")) return Optional.empty();
+        try {
+            return Optional.of(
+                    new TracingConfig(
+                            values.string("distributed-tracing-address"),
+                            values.string("distributed-tracing-service-name"),
+                            values.string("distributed-tracing-instance-id"),
+                            values.integer("distributed-tracing-sampling-rate")));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
+        }
+    }
 }

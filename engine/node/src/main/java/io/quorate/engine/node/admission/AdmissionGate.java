@@ -1,6 +1,7 @@
 package io.quorate.engine.node.admission;
 
 import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.raft.ProposalTimeline;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -18,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -30,10 +30,16 @@ import java.util.function.Supplier;
  * state, which may be stale, so it is repeated after a read barrier before any request is refused.
  */
 public final class AdmissionGate {
+    /** Receives the commands that are admitted. */
+    public interface Sink {
+        CompletableFuture<Result> propose(
+                Command command, Caller caller, @Nullable ProposalTimeline timeline);
+    }
+
     private final StateMachine state;
     private final EtcdMemberDetector etcdMembers;
     private final Supplier<CompletableFuture<Void>> readBarrier;
-    private final BiFunction<Command, Caller, CompletableFuture<Result>> proposer;
+    private final Sink proposer;
     private volatile @Nullable AdmissionChain chain;
 
     /** Creates a gate that passes on every command until it is {@linkplain #enable enabled}. */
@@ -41,7 +47,7 @@ public final class AdmissionGate {
             StateMachine state,
             EtcdMemberDetector etcdMembers,
             Supplier<CompletableFuture<Void>> readBarrier,
-            BiFunction<Command, Caller, CompletableFuture<Result>> proposer) {
+            Sink proposer) {
         this.state = state;
         this.etcdMembers = etcdMembers;
         this.readBarrier = readBarrier;
@@ -67,21 +73,31 @@ public final class AdmissionGate {
      *     authorized its own user and proposes as root
      */
     public CompletableFuture<Result> propose(Command command, Caller caller, String user) {
+        return propose(command, caller, user, null);
+    }
+
+    /**
+     * Like {@link #propose(Command, Caller, String)}.
+     *
+     * @param timeline records the stages of the proposal; null if it is not traced
+     */
+    public CompletableFuture<Result> propose(
+            Command command, Caller caller, String user, @Nullable ProposalTimeline timeline) {
         AdmissionChain plugins = chain;
-        if (plugins == null) return proposer.apply(command, caller);
+        if (plugins == null) return proposer.propose(command, caller, timeline);
         try {
             ProposalValidator.validate(command);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
         }
         List<Write> writes = Writes.of(command);
-        if (writes.isEmpty()) return proposer.apply(command, caller);
+        if (writes.isEmpty()) return proposer.propose(command, caller, timeline);
         return authorize(command, caller)
                 .thenRun(this::requireNoEtcdMember)
                 .thenCompose(_ ->
                         plugins.review(request(command, caller, user, writes))
                                 .exceptionallyCompose(refusal -> refuse(command, caller, refusal)))
-                .thenCompose(_ -> proposer.apply(command, caller));
+                .thenCompose(_ -> proposer.propose(command, caller, timeline));
     }
 
     private AdmissionRequest request(

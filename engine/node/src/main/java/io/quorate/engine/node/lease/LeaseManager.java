@@ -64,12 +64,17 @@ public final class LeaseManager {
 
     /** Grants a lease, generating an ID if {@code id} is 0 and raising the TTL to the minimum. */
     public CompletableFuture<Result> grant(long id, long ttlSeconds, Caller caller) {
+        return proposer.apply(newGrant(id, ttlSeconds), caller);
+    }
+
+    /** Returns the command that {@link #grant} proposes. */
+    public Command.LeaseGrant newGrant(long id, long ttlSeconds) {
         long leaseId = id;
         while (leaseId == 0) {
             leaseId = idGenerator.getAsLong() & Long.MAX_VALUE;
         }
         long ttl = Math.max(ttlSeconds, config.minLeaseTtl());
-        return proposer.apply(new Command.LeaseGrant(leaseId, ttl), caller);
+        return new Command.LeaseGrant(leaseId, ttl);
     }
 
     /** Renews a lease on the current leader. */

@@ -13,6 +13,7 @@ import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
 import io.quorate.engine.node.raft.ProposalRetries;
+import io.quorate.engine.node.raft.ProposalTimeline;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
@@ -27,6 +28,8 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.v2store.V2Command;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -141,7 +144,17 @@ public final class Proposer {
      * Proposes a command on behalf of a caller; see {@code Node.propose} for the possible errors.
      */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
-        return propose(command, caller, ANY_TERM, false);
+        return propose(command, caller, null);
+    }
+
+    /**
+     * Like {@link #propose(Command, Caller)}.
+     *
+     * @param timeline records the stages of the proposal; null if it is not traced
+     */
+    public CompletableFuture<Result> propose(
+            Command command, Caller caller, @Nullable ProposalTimeline timeline) {
+        return propose(command, caller, ANY_TERM, false, timeline);
     }
 
     /**
@@ -149,7 +162,7 @@ public final class Proposer {
      * leader of the given term.
      */
     public CompletableFuture<Result> propose(Command command, long term) {
-        return propose(command, state.auth().root(), term, false);
+        return propose(command, state.auth().root(), term, false, null);
     }
 
     /**
@@ -157,11 +170,15 @@ public final class Proposer {
      * may have been lost; see {@link ProposalRetries}.
      */
     public CompletableFuture<Result> proposeIdempotent(Command command) {
-        return propose(command, Caller.ANONYMOUS, ANY_TERM, true);
+        return propose(command, Caller.ANONYMOUS, ANY_TERM, true, null);
     }
 
     private CompletableFuture<Result> propose(
-            Command command, Caller caller, long term, boolean idempotent) {
+            Command command,
+            Caller caller,
+            long term,
+            boolean idempotent,
+            @Nullable ProposalTimeline timeline) {
         if (isStopping.getAsBoolean()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
@@ -180,7 +197,7 @@ public final class Proposer {
                         command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
-        return admitAndPost(command, caller, term, idempotent, /* caughtUp= */ false);
+        return admitAndPost(command, caller, term, idempotent, timeline, /* caughtUp= */ false);
     }
 
     /**
@@ -188,7 +205,12 @@ public final class Proposer {
      * compaction yet, so it catches up and checks again before it raises the alarm.
      */
     private CompletableFuture<Result> admitAndPost(
-            Command command, Caller caller, long term, boolean idempotent, boolean caughtUp) {
+            Command command,
+            Caller caller,
+            long term,
+            boolean idempotent,
+            @Nullable ProposalTimeline timeline,
+            boolean caughtUp) {
         boolean compacting = state.hasCompactedHistory();
         boolean fitsQuota = quota.admits(command);
         if (!fitsQuota || !stateMemory.admits(command)) {
@@ -200,7 +222,8 @@ public final class Proposer {
             }
             return readBarrier
                     .get()
-                    .thenCompose(_ -> admitAndPost(command, caller, term, idempotent, true));
+                    .thenCompose(
+                            _ -> admitAndPost(command, caller, term, idempotent, timeline, true));
         }
         if (isExcessAlarm(command)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
@@ -209,12 +232,13 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.protocol().isEtcdCompatible()
-                ? postInMixedCluster(command, caller, term, idempotent)
+                ? postInMixedCluster(command, caller, term, idempotent, timeline)
                 : encodeAndPost(
                         command,
                         caller,
                         term,
                         idempotent,
+                        timeline,
                         EtcdCompatibility.needsNativeMode(command));
     }
 
@@ -253,7 +277,11 @@ public final class Proposer {
 
     /** Posts a command, unless etcd members would apply it differently or not at all. */
     private CompletableFuture<Result> postInMixedCluster(
-            Command command, Caller caller, long term, boolean idempotent) {
+            Command command,
+            Caller caller,
+            long term,
+            boolean idempotent,
+            @Nullable ProposalTimeline timeline) {
         var compatibility = new EtcdCompatibility(state);
         Optional<String> incompatibility = compatibility.findIncompatibility(command, caller);
         if (incompatibility.isPresent()) {
@@ -271,6 +299,7 @@ public final class Proposer {
                     compatibility.checkBeforeProposal(command, caller),
                     term,
                     idempotent,
+                    timeline,
                     /* nativeOnly= */ false);
         } catch (EtcdException e) {
             return CompletableFuture.failedFuture(e);
@@ -278,7 +307,12 @@ public final class Proposer {
     }
 
     private CompletableFuture<Result> encodeAndPost(
-            Command command, Caller caller, long term, boolean idempotent, boolean nativeOnly) {
+            Command command,
+            Caller caller,
+            long term,
+            boolean idempotent,
+            @Nullable ProposalTimeline timeline,
+            boolean nativeOnly) {
         long id = requestIds.next();
         byte[] data = encode(id, command, caller, nativeOnly);
         if (data.length > maxRequestBytes) {
@@ -298,9 +332,10 @@ public final class Proposer {
                                     caller,
                                     encode(id, command, caller, nativeOnly),
                                     term,
-                                    idempotent));
+                                    idempotent,
+                                    timeline));
         }
-        return post(id, command, caller, data, term, idempotent);
+        return post(id, command, caller, data, term, idempotent, timeline);
     }
 
     private static byte[] encode(long id, Command command, Caller caller, boolean nativeOnly) {
@@ -321,7 +356,13 @@ public final class Proposer {
 
     /** Posts a proposal whose memory is reserved, and releases the memory when it completes. */
     private CompletableFuture<Result> post(
-            long id, Command command, Caller caller, byte[] data, long term, boolean idempotent) {
+            long id,
+            Command command,
+            Caller caller,
+            byte[] data,
+            long term,
+            boolean idempotent,
+            @Nullable ProposalTimeline timeline) {
         long deadline = nanoTime.getAsLong() + timeoutNanos;
         var proposal =
                 new PendingProposal(
@@ -333,6 +374,7 @@ public final class Proposer {
                         term,
                         idempotent,
                         new CompletableFuture<>());
+        if (timeline != null) proposal = proposal.withTimeline(timeline);
         recordLatencyOnCompletion(proposal);
         MemoryPool pool = throttleFor(command).pool();
         long bytes = heapBytes(data);

@@ -4,6 +4,8 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -18,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * @param idempotent whether it may be applied more than once; see {@link ProposalRetries}
  * @param future completed exactly once
  * @param attempt the state of its last submission to Raft
+ * @param timeline null unless the proposal is traced
  */
 public record PendingProposal(
         long id,
@@ -28,7 +31,8 @@ public record PendingProposal(
         long term,
         boolean idempotent,
         CompletableFuture<Result> future,
-        ProposalAttempt attempt) {
+        ProposalAttempt attempt,
+        @Nullable ProposalTimeline timeline) {
     /** Creates a proposal that has not been submitted. */
     public PendingProposal(
             long id,
@@ -39,6 +43,31 @@ public record PendingProposal(
             long term,
             boolean idempotent,
             CompletableFuture<Result> future) {
-        this(id, command, caller, data, deadline, term, idempotent, future, new ProposalAttempt());
+        this(
+                id,
+                command,
+                caller,
+                data,
+                deadline,
+                term,
+                idempotent,
+                future,
+                new ProposalAttempt(),
+                null);
+    }
+
+    /** Returns this proposal with a timeline. Must be called before it is registered. */
+    public PendingProposal withTimeline(ProposalTimeline newTimeline) {
+        return new PendingProposal(
+                id,
+                command,
+                caller,
+                data,
+                deadline,
+                term,
+                idempotent,
+                future,
+                attempt,
+                newTimeline);
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.raft;
 
 import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.raft.ProposalTimeline.Point;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 
@@ -30,6 +31,7 @@ public final class PendingProposals {
 
     /** Registers a proposal. If the member has stopped, fails it and returns false. */
     public boolean add(PendingProposal proposal) {
+        if (proposal.timeline() != null) proposal.timeline().mark(Point.POSTED);
         byId.put(proposal.id(), proposal);
 
         // Checked after the put, so that a concurrent close() cannot miss the proposal.
@@ -49,7 +51,9 @@ public final class PendingProposals {
         PendingProposal proposal = byId.get(id);
         if (proposal == null) return null;
         proposal.attempt().onApplied();
-        return Arrays.equals(proposal.data(), data) ? proposal : null;
+        if (!Arrays.equals(proposal.data(), data)) return null;
+        if (proposal.timeline() != null) proposal.timeline().mark(Point.APPLYING);
+        return proposal;
     }
 
     public void complete(PendingProposal proposal, Result result) {
@@ -149,6 +153,7 @@ public final class PendingProposals {
     }
 
     private boolean remove(PendingProposal proposal) {
+        if (proposal.timeline() != null) proposal.timeline().mark(Point.COMPLETED);
         return byId.remove(proposal.id(), proposal);
     }
 }

@@ -86,6 +86,7 @@ public final class RaftLoop implements EventLoop {
     private final ForwardedProposalBuffer forwardedProposals;
     private final ProposalPacer pacer;
     private final ProposalRetries retries;
+    private final TimelineRecorder timelines = new TimelineRecorder();
     private final LogWriteQueue writes;
     private final RaftMemory memory;
     private final long initialCommit;
@@ -584,6 +585,7 @@ public final class RaftLoop implements EventLoop {
         try {
             long term = raft.proposeInCurrentTerm(entries);
             batch.forEach(proposal -> retries.onSubmitted(proposal, term, !view.isLeader));
+            timelines.onSubmitted(batch, !view.isLeader);
         } catch (ProposalDroppedException e) {
             // Nothing was appended, so retry at the next tick.
             batch.reversed().forEach(waitingProposals::addFirst);
@@ -592,6 +594,7 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void handleReady(Ready ready) {
+        timelines.onReady(ready);
         if (ready.softState() != null) {
             onSoftStateChanged(ready.softState());
         }
@@ -718,11 +721,9 @@ public final class RaftLoop implements EventLoop {
                 responses != null;
                 responses = writes.pollCompleted()) {
             for (Message response : responses) {
-                if (response.to() == memberId) {
-                    raft.step(response);
-                } else {
-                    peers.send(response);
-                }
+                timelines.onWriteResponse(response);
+                if (response.to() == memberId) raft.step(response);
+                else peers.send(response);
             }
             anyCompleted = true;
         }

@@ -225,7 +225,8 @@ class AdmissionGateTest {
                             catchUp.complete(null);
                             return CompletableFuture.allOf(caughtUp);
                         },
-                        (_, _) -> CompletableFuture.failedFuture(new AssertionError("proposed")));
+                        (_, _, _) ->
+                                CompletableFuture.failedFuture(new AssertionError("proposed")));
         gate.enable(chain);
         return gate;
     }

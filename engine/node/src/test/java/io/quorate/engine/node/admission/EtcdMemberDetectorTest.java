@@ -46,7 +46,7 @@ class EtcdMemberDetectorTest {
                     state,
                     new EtcdMemberDetector(1, state, this::probe, Runnable::run),
                     CompletableFuture::allOf,
-                    (_, _) -> CompletableFuture.failedFuture(PROPOSED.exception()));
+                    (_, _, _) -> CompletableFuture.failedFuture(PROPOSED.exception()));
     private final AdmissionChain chain =
             new AdmissionChain(
                     new LinkedHashMap<String, AdmissionController>(

@@ -13,6 +13,7 @@ import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.RequestLimit;
+import io.quorate.engine.service.tracing.TracingConfig;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.nio.file.Path;
@@ -184,10 +185,16 @@ public record ServerConfig(
      *
      * @param limits the rate and concurrency limits
      * @param admission the admission plugins
+     * @param tracing empty if distributed tracing is disabled
      */
-    public record Policies(Audit audit, List<RequestLimit> limits, Admission admission) {
-        /** No auditing, no limits and no admission control. */
-        public static final Policies DEFAULT = new Policies(Audit.NONE, List.of(), Admission.NONE);
+    public record Policies(
+            Audit audit,
+            List<RequestLimit> limits,
+            Admission admission,
+            Optional<TracingConfig> tracing) {
+        /** No auditing, limits, admission control or tracing. */
+        public static final Policies DEFAULT =
+                new Policies(Audit.NONE, List.of(), Admission.NONE, Optional.empty());
 
         public Policies {
             limits = List.copyOf(limits);

@@ -23,6 +23,7 @@ import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.tracing.Tracer;
 
 import jakarta.inject.Singleton;
 
@@ -64,6 +65,8 @@ public interface ServerComponent {
     Optional<AdmissionChain> admission();
 
     Optional<ContinuousBackup> backup();
+
+    Optional<Tracer> tracer();
 
     PeerNetwork peerNetwork();
 

@@ -8,13 +8,17 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.network.RequestPoliciesFactory;
+import io.quorate.engine.server.network.TracerFactory;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.tracing.Tracer;
 
 import jakarta.inject.Singleton;
 
-/** Provides the metrics, the request policies and the plain HTTP endpoints. */
+import java.util.Optional;
+
+/** Provides the metrics, the request policies, the tracer and the plain HTTP endpoints. */
 @Module
 final class ServicesModule {
     private ServicesModule() {}
@@ -49,9 +53,24 @@ final class ServicesModule {
 
     @Provides
     @Singleton
-    static HttpRoutes routes(ServerConfig config, Node node, MetricRegistry metrics) {
+    static Optional<Tracer> tracer(
+            ServerConfig config, MemoryBudget memory, MetricRegistry metrics) {
+        return config.policies()
+                .tracing()
+                .flatMap(tracing -> TracerFactory.open(tracing, memory, metrics));
+    }
+
+    @Provides
+    @Singleton
+    static HttpRoutes routes(
+            ServerConfig config, Node node, MetricRegistry metrics, Optional<Tracer> tracer) {
         ServerConfig.Http http = config.http();
         return new HttpRoutes(
-                node, metrics, http.corsOrigins(), http.hostWhitelist(), http.commandLine());
+                node,
+                metrics,
+                http.corsOrigins(),
+                http.hostWhitelist(),
+                http.commandLine(),
+                tracer);
     }
 }

@@ -22,6 +22,7 @@ import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 
@@ -63,13 +64,14 @@ final class ClientServices {
             HttpRoutes routes,
             HttpExtensions extensions,
             MetricRegistry metrics,
-            RequestPolicies policies) {
+            RequestPolicies policies,
+            Optional<Tracer> tracer) {
         this.config = config;
         this.node = node;
         this.routes = routes;
         this.metrics = metrics;
         this.policies = policies;
-        this.services = V3Services.create(node, serviceSettings(), policies, metrics);
+        this.services = V3Services.create(node, serviceSettings(), policies, tracer, metrics);
         this.hostNames = extensions.hostNames();
         this.originPolicy = new OriginPolicy(config.http().corsOrigins(), hostNames);
         HttpHandler gatewayHandler = config.http().gateway() ? createGateway() : HttpHandler.NONE;

@@ -5,7 +5,6 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServicePluginConfig;
 import io.quorate.engine.server.plugin.PluginCalls;
-import io.quorate.engine.server.plugin.PluginOrigin;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.extension.ServiceHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
@@ -18,16 +17,9 @@ import jakarta.inject.Singleton;
 
 import org.jspecify.annotations.Nullable;
 
-import java.lang.module.Configuration;
-import java.lang.module.FindException;
-import java.lang.module.ModuleFinder;
-import java.lang.module.ResolutionException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.ServiceLoader;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -37,8 +29,6 @@ import java.util.function.Supplier;
  */
 @Singleton
 public final class ExtensionListeners implements AutoCloseable {
-    private static final String HOST_MODULE = "io.quorate.engine.service.host";
-
     private final ServerConfig serverConfig;
     private final ServicePluginConfig config;
     private final PluginRegistry registry;
@@ -61,7 +51,8 @@ public final class ExtensionListeners implements AutoCloseable {
     public synchronized void openPlugins() {
         if (config.plugins().isEmpty()) return;
         rejectSharedSockets();
-        ServiceHost loadedHost = loadHost();
+        ServiceHost loadedHost =
+                OptionalModules.load(ServiceHost.class, "service-host", "--service-plugin");
         host = loadedHost;
         new TreeMap<>(config.plugins())
                 .forEach((name, values) -> {
@@ -98,46 +89,6 @@ public final class ExtensionListeners implements AutoCloseable {
                                 + " with another listener; choose another port");
             }
             used.add(url);
-        }
-    }
-
-    /**
-     * Finds the host among the server's own classes, as in an embedded server, or else in its
-     * layer.
-     */
-    private static ServiceHost loadHost() {
-        return ServiceLoader.load(ServiceHost.class, ExtensionListeners.class.getClassLoader())
-                .findFirst()
-                .orElseGet(() ->
-                        ServiceLoader.load(defineHostLayer(), ServiceHost.class)
-                                .findFirst()
-                                .orElseThrow());
-    }
-
-    private static ModuleLayer defineHostLayer() {
-        Path hostDirectory =
-                Path.of(PluginOrigin.of(ExtensionListeners.class).location())
-                        .resolveSibling("service-host");
-        ModuleLayer parent =
-                Objects.requireNonNullElse(
-                        ExtensionListeners.class.getModule().getLayer(), ModuleLayer.boot());
-        try {
-            // The second finder supplies the libraries in lib that the server itself does not need.
-            Configuration configuration =
-                    parent.configuration()
-                            .resolve(
-                                    ModuleFinder.of(hostDirectory),
-                                    ModuleFinder.of(
-                                            Objects.requireNonNullElse(
-                                                    hostDirectory.getParent(), hostDirectory)),
-                                    Set.of(HOST_MODULE));
-            return parent.defineModulesWithOneLoader(
-                    configuration, ExtensionListeners.class.getClassLoader());
-        } catch (FindException | ResolutionException | LayerInstantiationException e) {
-            throw new ConfigException(
-                    "--service-plugin is set, but the module engine/service-host cannot be loaded from %s (%s); remove the flag, or use the full distribution"
-                            .formatted(hostDirectory, e.getMessage()),
-                    e);
         }
     }
 

@@ -11,6 +11,8 @@ import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.service.tracing.TraceSpan;
+import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
@@ -22,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
@@ -53,10 +56,12 @@ final class HealthEndpoints implements HttpService {
 
     private final Node node;
     private final MetricRegistry metrics;
+    private final Optional<Tracer> tracer;
     private final Counter successes;
     private final Counter failures;
 
-    HealthEndpoints(Node node, MetricRegistry metrics) {
+    HealthEndpoints(Node node, MetricRegistry metrics, Optional<Tracer> tracer) {
+        this.tracer = tracer;
         this.node = node;
         this.metrics = metrics;
         successes =
@@ -254,21 +259,37 @@ final class HealthEndpoints implements HttpService {
     }
 
     private String checkLinearizableRead() {
-        try {
-            node.readBarrier().join();
-        } catch (CompletionException e) {
-            return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
-        }
-        return checkSerializableRead();
+        return checkRead(/* linearizable= */ true);
     }
 
     private String checkSerializableRead() {
+        return checkRead(/* linearizable= */ false);
+    }
+
+    private String checkRead(boolean linearizable) {
+        TraceSpan span = tracer.isPresent() ? tracer.get().startOperation("range") : null;
         try {
+            if (linearizable) node.readBarrier().join();
             node.state().range(FIRST_KEY_QUERY);
             return "";
+        } catch (CompletionException e) {
+            return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
         } catch (EtcdException e) {
             return e.error().message();
+        } finally {
+            if (span != null) endRangeSpan(span);
         }
+    }
+
+    /** Ends the span of a check, with the attributes that etcd reports for its own. */
+    private static void endRangeSpan(TraceSpan span) {
+        span.set("range_begin", "")
+                .set("range_end", "")
+                .set("rev", 0)
+                .set("limit", 1)
+                .set("count_only", false)
+                .set("keys_only", true)
+                .end();
     }
 
     private String checkNotLearner() {

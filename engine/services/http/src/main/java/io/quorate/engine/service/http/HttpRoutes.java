@@ -13,9 +13,11 @@ import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.service.tracing.Tracer;
 
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Registers a member's plain HTTP endpoints on Helidon listeners. */
@@ -38,7 +40,7 @@ public final class HttpRoutes {
 
     /** Creates the routes for a member that accepts any host name. */
     public HttpRoutes(Node node, MetricRegistry metrics, Set<String> corsOrigins) {
-        this(node, metrics, corsOrigins, ANY_HOST, List.of("etcd"));
+        this(node, metrics, corsOrigins, ANY_HOST, List.of("etcd"), Optional.empty());
     }
 
     /**
@@ -51,16 +53,18 @@ public final class HttpRoutes {
      *     ports, or {@link #ANY_HOST}
      * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
      *     redacted
+     * @param tracer traces the reads of health checks; empty if tracing is disabled
      */
     public HttpRoutes(
             Node node,
             MetricRegistry metrics,
             Set<String> corsOrigins,
             Set<String> hostAllowlistFilter,
-            List<String> commandLine) {
+            List<String> commandLine,
+            Optional<Tracer> tracer) {
         ProcessMetrics.register(metrics);
         this.versionEndpoint = new VersionEndpoint(node);
-        this.healthEndpoints = new HealthEndpoints(node, metrics);
+        this.healthEndpoints = new HealthEndpoints(node, metrics, tracer);
         this.membersEndpoints = new MembersEndpoints(node);
         this.leaseEndpoints = new LeaseEndpoints(node);
         this.peerProbeEndpoints = new PeerStatusEndpoints(node, Clock.systemDefaultZone());

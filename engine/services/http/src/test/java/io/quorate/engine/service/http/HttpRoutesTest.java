@@ -35,6 +35,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -362,7 +363,8 @@ class HttpRoutesTest {
                         metrics,
                         HttpRoutes.NO_ORIGINS,
                         Set.of("db.example", "::1"),
-                        List.of("etcd"))
+                        List.of("etcd"),
+                        Optional.empty())
                 .addClientRoutes(routing);
         startWebServer(routing);
         assertEquals("200", statusForHost("db.example"));

@@ -8,6 +8,7 @@ import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.extension.CallAuthenticator;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.concurrency.ElectionService;
 import io.quorate.engine.service.v3.concurrency.LockQueue;
 import io.quorate.engine.service.v3.concurrency.LockService;
@@ -31,11 +32,13 @@ import io.quorate.engine.service.v3.service.KvService;
 import io.quorate.engine.service.v3.service.LeaseService;
 import io.quorate.engine.service.v3.service.MaintenanceService;
 import io.quorate.engine.service.v3.service.ReadMetrics;
+import io.quorate.engine.service.v3.tracing.TracingInterceptor;
 import io.quorate.engine.service.v3.watch.WatchService;
 
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -52,16 +55,21 @@ public final class V3Services {
     private V3Services() {}
 
     /**
-     * Creates the services, each behind the same interceptor chain. From the outside in:
+     * Creates the services, each behind the same interceptor chain. From the outside in: tracing,
      * slow-request logging, metrics, precondition checks, authentication, audit logging and rate
      * limits.
      *
      * @param node must outlive the services
      * @param policies the audit trail and rate limits
+     * @param tracer empty if tracing is disabled
      * @param metrics receives the metrics of every method and the quota gauge immediately
      */
     public static List<ServerServiceDefinition> create(
-            Node node, ServiceSettings settings, RequestPolicies policies, MetricRegistry metrics) {
+            Node node,
+            ServiceSettings settings,
+            RequestPolicies policies,
+            Optional<Tracer> tracer,
+            MetricRegistry metrics) {
         metrics.gauge(
                 "etcd_server_quota_backend_bytes",
                 "Current backend storage quota size in bytes.",
@@ -93,15 +101,16 @@ public final class V3Services {
                         new MetricsInterceptor(
                                 services, settings.extensiveMetrics(), metrics, clock),
                         new SlowRequestInterceptor(settings.slowRequestThreshold(), clock, LOG)));
+        tracer.ifPresent(present -> chain.add(new TracingInterceptor(present)));
         return services.stream()
                 .map(service -> ServerInterceptors.intercept(service, chain))
                 .toList();
     }
 
-    /** Creates the services without auditing or rate limits. */
+    /** Creates the services without tracing, auditing or rate limits. */
     public static List<ServerServiceDefinition> create(
             Node node, ServiceSettings settings, MetricRegistry metrics) {
-        return create(node, settings, RequestPolicies.NONE, metrics);
+        return create(node, settings, RequestPolicies.NONE, Optional.empty(), metrics);
     }
 
     /** Returns the authentication of these services, for APIs that are layered on top of them. */

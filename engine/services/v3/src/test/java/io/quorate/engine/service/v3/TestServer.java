@@ -15,6 +15,7 @@ import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -51,6 +53,10 @@ public final class TestServer implements AutoCloseable {
     }
 
     public TestServer(ServiceSettings settings, RequestPolicies policies) {
+        this(settings, policies, Optional.empty());
+    }
+
+    public TestServer(ServiceSettings settings, RequestPolicies policies, Optional<Tracer> tracer) {
         MemoryStorageProvider storage = new MemoryStorageProvider();
         node =
                 Node.start(
@@ -61,7 +67,7 @@ public final class TestServer implements AutoCloseable {
                         metrics,
                         failure::complete);
         node.ready().orTimeout(60, TimeUnit.SECONDS).join();
-        services = V3Services.create(node, settings, policies, metrics);
+        services = V3Services.create(node, settings, policies, tracer, metrics);
         server = startGrpcServer(services, executor);
         channel = newChannel(server.getPort());
         kv = KVGrpc.newBlockingStub(channel);

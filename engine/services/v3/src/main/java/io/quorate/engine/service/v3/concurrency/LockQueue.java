@@ -6,6 +6,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.service.UnaryCalls;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
@@ -113,7 +114,9 @@ public final class LockQueue {
     private long grantSessionLease() {
         Caller caller = authenticator.linearizableCaller();
         authenticator.authState().requireUser(caller);
-        return ((Result.LeaseGrant) node.grantLease(0, DEFAULT_LEASE_TTL_SECONDS, caller).join())
+        return ((Result.LeaseGrant)
+                        CallTrace.propose(
+                                node, node.newLeaseGrant(0, DEFAULT_LEASE_TTL_SECONDS), caller))
                 .id();
     }
 
@@ -141,7 +144,7 @@ public final class LockQueue {
     private record Position(long revision, byte @Nullable [] predecessorKey) {}
 
     private Position readPosition(Entry entry) {
-        node.readBarrier().join();
+        CallTrace.awaitReadBarrier(node);
         Command.Txn query = positionQuery(entry);
         Caller caller = authenticator.currentCaller();
         node.state().requirePermission(caller, query);
@@ -250,7 +253,7 @@ public final class LockQueue {
     Result.DeleteRange delete(byte[] key) {
         var delete = new Command.DeleteRange(key, EMPTY, false);
         RequestValidator.check(delete);
-        return (Result.DeleteRange) node.propose(delete, authenticator.currentCaller()).join();
+        return (Result.DeleteRange) CallTrace.propose(node, delete, authenticator.currentCaller());
     }
 
     /** Returns the key at the head of the queue, if any, with a linearizable read. */
@@ -261,7 +264,7 @@ public final class LockQueue {
 
     /** Like {@link #readHead}, but the key-value is deferred. */
     RangeResult deferHead(byte[] prefix) {
-        node.readBarrier().join();
+        CallTrace.awaitReadBarrier(node);
         RangeQuery headQuery = headQuery(prefix);
         Caller caller = authenticator.currentCaller();
         authenticator.authState().requireRead(caller, headQuery);
@@ -281,7 +284,7 @@ public final class LockQueue {
         RequestValidator.check(txn, maxTxnOps);
         RevisionPins.Pin pin = node.state().pinReadableRevisions();
         try (pin) {
-            Result result = node.propose(txn, authenticator.currentCaller()).join();
+            Result result = CallTrace.propose(node, txn, authenticator.currentCaller());
             return (Result.Txn) node.state().load(result);
         }
     }

@@ -9,6 +9,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.model.Caller;
 
@@ -145,7 +146,7 @@ public final class AuthInterceptor implements ServerInterceptor {
      * quorum while auth is enabled.
      */
     public Caller linearizableCaller() {
-        if (authState().enabled()) node.readBarrier().join();
+        if (authState().enabled()) CallTrace.awaitReadBarrier(node);
         return currentCaller();
     }
 

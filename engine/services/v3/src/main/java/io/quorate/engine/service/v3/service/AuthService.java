@@ -48,9 +48,11 @@ import io.quorate.engine.service.v3.interceptor.AuditContext;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
@@ -134,7 +136,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthState verifiedAuthState = authenticator.authState();
             verifyPassword(verifiedAuthState, user, password);
             AuthCommand.Authenticate command = node.authentication().newLoginCommand(user);
-            var result = (Result.Authenticated) node.propose(command).join();
+            var result = (Result.Authenticated) CallTrace.propose(node, command, Caller.ANONYMOUS);
             String token = node.authentication().issueToken(command, result);
             // The password may have changed while it was being verified.
             if (verifiedAuthState.revision() == authenticator.authState().revision()) {
@@ -151,7 +153,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         AuthCommand.ExternalLogin login =
                 node.authentication().newExternalLoginCommand(user, password).join();
         AuditContext.recordUser(login.user());
-        var result = (Result.Authenticated) node.propose(login).join();
+        var result = (Result.Authenticated) CallTrace.propose(node, login, Caller.ANONYMOUS);
         return AuthenticateResponse.newBuilder()
                 .setHeader(responses.header(result.revision()))
                 .setToken(node.authentication().issueExternalToken(login, result))
@@ -375,7 +377,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     private Result propose(AuthCommand command) {
-        return node.propose(command, authenticator.linearizableCaller()).join();
+        return CallTrace.propose(node, command, authenticator.linearizableCaller());
     }
 
     private StreamedResponse stream(

@@ -19,6 +19,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
@@ -133,7 +134,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 observer,
                 () -> {
                     if (request.getLinearizable()) {
-                        node.readBarrier().join();
+                        CallTrace.awaitReadBarrier(node);
                     }
                     authenticator.requireUser();
                     return MemberListResponse.newBuilder()

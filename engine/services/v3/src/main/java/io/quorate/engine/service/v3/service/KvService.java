@@ -23,6 +23,7 @@ import io.quorate.engine.service.v3.convert.Requests;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
@@ -205,7 +206,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     private Result propose(Command command) {
-        return node.propose(command, authenticator.currentCaller()).join();
+        return CallTrace.propose(node, command, authenticator.currentCaller());
     }
 
     /**
@@ -224,7 +225,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     /** Waits for the ReadIndex unless the read is serializable. */
     private void awaitReadable(boolean serializable) {
         if (!serializable) {
-            node.readBarrier().join();
+            CallTrace.awaitReadBarrier(node);
         }
     }
 }

@@ -20,6 +20,7 @@ import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
@@ -68,8 +69,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     Caller caller = requireUserToPropose();
                     Result.LeaseGrant grant =
                             (Result.LeaseGrant)
-                                    node.grantLease(request.getID(), request.getTTL(), caller)
-                                            .join();
+                                    CallTrace.propose(
+                                            node,
+                                            node.newLeaseGrant(request.getID(), request.getTTL()),
+                                            caller);
                     return LeaseGrantResponse.newBuilder()
                             .setHeader(responses.header(grant.revision()))
                             .setID(grant.id())
@@ -85,7 +88,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 observer,
                 () -> {
                     Command revoke = new Command.LeaseRevoke(request.getID());
-                    Result result = node.propose(revoke, requireUserToPropose()).join();
+                    Result result = CallTrace.propose(node, revoke, requireUserToPropose());
                     return LeaseRevokeResponse.newBuilder()
                             .setHeader(responses.header(result.revision()))
                             .build();
@@ -230,6 +233,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         .setHeader(responses.header(node.state().revision()))
                         .setID(id);
         authorizeRenewal(id);
-        return node.renewLease(id).thenApply(ttl -> response.setTTL(ttl).build());
+        return CallTrace.renewLease(node, id).thenApply(ttl -> response.setTTL(ttl).build());
     }
 }

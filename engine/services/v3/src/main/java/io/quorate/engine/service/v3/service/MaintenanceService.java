@@ -31,10 +31,12 @@ import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.KvHash;
@@ -120,7 +122,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private Result.Alarms activeAlarms(int type) {
-        node.readBarrier().join();
+        CallTrace.awaitReadBarrier(node);
         List<Alarm> alarms =
                 node.alarms().stream()
                         .filter(alarm -> type == Alarm.NONE || alarm.type() == type)
@@ -141,7 +143,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private Result propose(Command command) {
-        return node.propose(command).join();
+        return CallTrace.propose(node, command, Caller.ANONYMOUS);
     }
 
     /** Defragments this member only, and responds once the space is reclaimed. */
@@ -225,7 +227,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 yield currentVersion;
             }
             case CANCEL -> {
-                node.readBarrier().join();
+                CallTrace.awaitReadBarrier(node);
                 String currentVersion =
                         DowngradeValidator.majorMinor(node.state().clusterVersion());
                 if (node.state().downgrade().enabled()) {
@@ -244,7 +246,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     private String validateDowngrade(DowngradeValidator.Version target) {
         String currentVersion = DowngradeValidator.majorMinor(node.state().clusterVersion());
-        node.readBarrier().join();
+        CallTrace.awaitReadBarrier(node);
         DowngradeValidator.validateTarget(
                 target, node.state().clusterVersion(), node.state().downgrade());
         return currentVersion;

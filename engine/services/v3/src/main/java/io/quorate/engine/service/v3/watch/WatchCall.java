@@ -16,6 +16,7 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuditContext;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
+import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.watch.EventCursor;
@@ -55,6 +56,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private final ServerCall<WatchRequest, EncodedWatchResponse> call;
     private final WatchStream stream;
     private final CoalescingTask sendTask;
+    private final @Nullable CallTrace trace = CallTrace.current();
 
     /** The status with which to close the call; null while it is open. */
     private volatile @Nullable Status closeStatus;
@@ -252,6 +254,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     private void send(WatchMessage message) {
+        if (trace != null) trace.onWatchMessage(message);
         long startNanos = System.nanoTime();
         switch (message) {
             case WatchMessage.Created created -> {
