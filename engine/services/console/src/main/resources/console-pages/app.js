@@ -1,6 +1,8 @@
 // The application shell: login, navigation, theme and keyboard shortcuts.
 import { logIn, onLogout, query } from './core/api.js';
-import { html, navigate, render, useAction, useEffect, useEvent, useQuery, useRoute, useState } from './core/hooks.js';
+import {
+  html, navigate, render, useAction, useEffect, useEvent, useQuery, useRef, useRoute, useState,
+} from './core/hooks.js';
 import { ErrorMessage, Icon, QueryResult } from './components/common.js';
 import Cluster from './screens/cluster.js';
 
@@ -11,6 +13,7 @@ const PRODUCT = document.title;
 const SCREENS = [
   { name: 'cluster', title: 'Cluster' },
   { name: 'keys', title: 'Keys' },
+  { name: 'v2', title: 'v2 keys' },
   { name: 'watch', title: 'Watch' },
   { name: 'prefixes', title: 'Prefixes' },
   { name: 'leases', title: 'Leases & locks' },
@@ -41,16 +44,22 @@ function Login({ onDone }) {
     await logIn(form.user.value, form.password.value);
     onDone();
   });
+  // The form is modal, because a dialog that was open when the token expired would otherwise make it inert.
+  const dialog = useRef();
+  const show = () => dialog.current?.showModal();
+  useEffect(show, []);
   return html`
-    <form class="login card" onSubmit=${login.run}>
-      <img src="logo.svg" alt="" width="44" height="44" />
-      <h1>Log in to ${PRODUCT}</h1>
-      <p class="muted">Your roles determine what you can see. Closing or reloading this page logs you out.</p>
-      <label>User<input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label>
-      <label>Password<input name="password" type="password" autocomplete="current-password" required /></label>
-      <${ErrorMessage} error=${login.error} />
-      <button class="primary" disabled=${login.busy}>Log in</button>
-    </form>`;
+    <dialog ref=${dialog} class="login card" aria-label="Log in" onClose=${show}>
+      <form class="stack" onSubmit=${login.run}>
+        <img src="logo.svg" alt="" width="44" height="44" />
+        <h1>Log in to ${PRODUCT}</h1>
+        <p class="muted">Your roles determine what you can see. Closing or reloading this page logs you out.</p>
+        <label>User<input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label>
+        <label>Password<input name="password" type="password" autocomplete="current-password" required /></label>
+        <${ErrorMessage} error=${login.error} />
+        <button class="primary" disabled=${login.busy}>Log in</button>
+      </form>
+    </dialog>`;
 }
 
 function Layout({ session }) {

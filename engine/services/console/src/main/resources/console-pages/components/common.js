@@ -1,11 +1,12 @@
 // Basic components shared by all screens.
-import { escapeBytes } from '../core/text.js';
+import { escapeBytes, number, pluralize } from '../core/text.js';
 import { html, link, useAction, useLayoutEffect, useRef } from '../core/hooks.js';
 
 const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 const ICONS = {
   cluster: `${circle(12, 5, 3)}${circle(5, 18, 3)}${circle(19, 18, 3)}M10 8l-4 7M14 8l4 7M8 18h8`,
   keys: `${circle(8, 16, 4.5)}M11.5 12.5L20 4M16.5 8l3 3`,
+  v2: 'M3 5h7l2 3h9v11H3z',
   watch: 'M2 12h5l3-8 4 16 3-8h5',
   prefixes: 'M3 4h18v16H3zM12 4v16M12 13h9M17 13v7',
   leases: `${circle(12, 12, 9)}M12 7v5l3 3`,
@@ -55,21 +56,58 @@ export const SegmentedControl = ({ label, options, value, onChange }) => html`
       <button type="button" aria-pressed=${option === value} onClick=${() => onChange(option)}>${option}</button>`)}
   </div>`;
 
-/** A confirmation dialog. On submit, it shows the result of action(form), or closes if the action returns nothing. */
-export function Confirm({ title, confirmLabel, danger, action, onClose, children }) {
+/** Shows a number of keys, and the names of the first ones. */
+export const KeySample = ({ count, names, caption }) => html`
+  <div class="inset" role="status">
+    <strong>${pluralize(count, 'key')}</strong> ${caption}
+    ${names.map(name => html`<code class="truncate">${escapeBytes(name)}</code>`)}
+    ${count > names.length && html`<small>and ${number(count - names.length)} more</small>`}
+  </div>`;
+
+/** A button in a table row that opens a dialog. Its accessible name includes the subject of the row. */
+export const RowAction = ({ label, of, ...button }) => html`
+  <button class="small" aria-label="${label}: ${of}" ...${button}>${label}…</button>`;
+
+export const Checkbox = ({ children, ...input }) => html`
+  <label class="check"><input type="checkbox" ...${input} /><span>${children}</span></label>`;
+
+/** Blocks its form until the user has typed the text, which must consist of letters or digits. */
+export const TypeToConfirm = ({ text }) => html`
+  <label>Type ${text} to confirm
+    <input name="confirmation" autocomplete="off" autocapitalize="none" pattern=${text} title="Type ${text}" required />
+  </label>`;
+
+/**
+ * A confirmation dialog. On submit, it shows the result of action(form), or closes if the action returns nothing.
+ * With onStop, a running action can be stopped, and the dialog stays open to show its outcome.
+ */
+export function Confirm({ title, confirmLabel, busyLabel, danger, disabled, action, onStop, onClose, children }) {
   const dialog = useRef();
   const submit = useAction(async event => (await action(event.target)) ?? dialog.current?.close());
   useLayoutEffect(() => dialog.current.showModal(), []);
+  const canStop = onStop && submit.busy;
+  const cancel = event => {
+    event.preventDefault();
+    if (canStop) onStop();
+    else dialog.current.close();
+  };
+  const cancelLabel = canStop ? 'Stop' : submit.result || submit.busy ? 'Close' : 'Cancel';
+  // The cancel event of a file input bubbles, and must not close the dialog.
   return html`
-    <dialog ref=${dialog} class="card" aria-label=${title} onClose=${onClose}>
+    <dialog ref=${dialog} class="card" aria-label=${title} onClose=${onClose}
+      onCancel=${event => event.target === dialog.current && cancel(event)}>
       <form class="stack" onSubmit=${submit.run}>
         <h1>${title}</h1>
-        ${submit.result ? html`<div class="note good stack" role="status">${submit.result}</div>` : children}
+        ${submit.result
+          ? html`<div class="note good stack" role="status">${submit.result}</div>`
+          : html`<fieldset class="stack" disabled=${submit.busy}>${children}</fieldset>`}
         <${ErrorMessage} error=${submit.error} />
         <div class="row end">
-          <button type="button" onClick=${() => dialog.current.close()}>${submit.result || submit.busy ? 'Close' : 'Cancel'}</button>
+          <button type="button" onClick=${cancel}>${cancelLabel}</button>
           ${!submit.result && html`
-            <button class=${danger ? 'danger' : 'primary'} disabled=${submit.busy}>${submit.busy ? 'In progress…' : confirmLabel}</button>`}
+            <button class=${danger ? 'danger' : 'primary'} disabled=${submit.busy || disabled}>
+              ${submit.busy ? (busyLabel ?? 'In progress…') : confirmLabel}
+            </button>`}
         </div>
       </form>
     </dialog>`;

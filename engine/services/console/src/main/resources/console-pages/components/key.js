@@ -1,9 +1,11 @@
 // The detail view of a key: its value, editor and history.
-import { fromHex, toHex } from '../core/formats.js';
+import { jsonRegression } from '../core/formats.js';
+import { formatLeaseId } from '../core/leases.js';
 import { ABSENT, compareAndSwap, read } from '../core/store.js';
-import { escapeBytes, fromText, number, toText } from '../core/text.js';
-import { html, useAction, useEffect, usePagedQuery, useQuery, useState } from '../core/hooks.js';
+import { escapeBytes, number } from '../core/text.js';
+import { html, useAction, useDialog, useEffect, usePagedQuery, useQuery, useState } from '../core/hooks.js';
 import { Badge, Card, Confirm, Empty, ErrorMessage, QueryResult } from './common.js';
+import { Editor, JsonWarning } from './editor.js';
 import { Diff, Value } from './value.js';
 
 export function Key({ name, reloadKey, onChange }) {
@@ -27,6 +29,7 @@ function CurrentValue({ name, current, writable, onChange }) {
     setMode();
     onChange();
   };
+  const write = (expected, value) => compareAndSwap(name, expected, value);
   const exists = current !== ABSENT;
   const buttons = writable && exists && mode !== 'edit' && html`
     <button onClick=${() => setMode('delete')}>Delete…</button>
@@ -38,9 +41,9 @@ function CurrentValue({ name, current, writable, onChange }) {
         ${exists && html`
           <p class="muted">
             Modified at revision ${number(current.revision)} · created at ${number(current.created)}
-            ${current.lease && ` · lease ${BigInt(current.lease).toString(16)}`}
+            ${current.lease && ` · lease ${formatLeaseId(current.lease)}`}
           </p>`}
-        ${mode === 'edit' ? html`<${Editor} name=${name} initial=${current} onDone=${done} />` : viewer}
+        ${mode === 'edit' ? html`<${Editor} initial=${current} write=${write} onDone=${done} />` : viewer}
       </div>
     <//>
     ${mode === 'delete' && html`
@@ -48,44 +51,6 @@ function CurrentValue({ name, current, writable, onChange }) {
         <p>This deletes <code>${escapeBytes(name)}</code>, unless it has changed since you loaded it. You can restore it from its history
           until the next compaction.</p>
       <//>`}`;
-}
-
-function Editor({ name, initial, onDone }) {
-  // A textarea would convert carriage returns to line feeds.
-  const [inHex] = useState(() => toText(initial.value) === null || initial.value.includes('\r'));
-  const [draft, setDraft] = useState(() => (inHex ? toHex : toText)(initial.value));
-  const [expected, setExpected] = useState(initial);
-  const [rejectedValue, setRejectedValue] = useState(null);
-  const save = useAction(async () => {
-    const value = (inHex ? fromHex : fromText)(draft);
-    try {
-      await compareAndSwap(name, expected, value);
-    } catch (error) {
-      if (error.latest) {
-        setExpected(error.latest);
-        setRejectedValue(value);
-      }
-      throw error;
-    }
-    onDone();
-  });
-  // The conflict diff moves the buttons, so a double click on Save cannot hit Overwrite.
-  return html`
-    <form class="stack" onSubmit=${save.run}>
-      <label>${inHex ? 'Value (hex)' : 'Value'}
-        <textarea rows="9" spellcheck=${false} value=${draft} onInput=${event => setDraft(event.target.value)} />
-      </label>
-      <${ErrorMessage} error=${save.error} />
-      ${rejectedValue !== null && html`
-        <p>Changes from the current value to your version:</p>
-        <${Diff} before=${expected.value} after=${rejectedValue} />`}
-      <div class="row end">
-        <button type="button" onClick=${onDone}>Cancel</button>
-        ${rejectedValue === null
-          ? html`<button key="save" class="primary" disabled=${save.busy}>Save</button>`
-          : html`<button key="replace" class="danger" disabled=${save.busy}>Overwrite</button>`}
-      </div>
-    </form>`;
 }
 
 function History({ name, current, rows, next, compacted, writable, more, onChange }) {
@@ -96,7 +61,13 @@ function History({ name, current, rows, next, compacted, writable, more, onChang
   const versions = useQuery(
     signal => Promise.all([rows[index + 1], change].map(row => (row ? read(name, row.readRevision, signal) : ABSENT))),
     [change.readRevision, rows[index + 1]?.readRevision]);
-  const restore = useAction(value => compareAndSwap(name, current, value).then(onChange));
+  const [dialog, open] = useDialog(onChange);
+  const restore = useAction(async value => {
+    const write = () => compareAndSwap(name, current, value);
+    const problem = jsonRegression(current.value, value);
+    if (problem) open(RestoreInvalidJson, { problem, write });
+    else await write().then(onChange);
+  });
   const caption = rows[index + 1] ? `Changes in revision ${number(change.revision)}` : `Value at revision ${number(change.revision)}`;
   return html`
     <${Card} title="History" aside=${compacted > 0 && html`<small>compacted up to ${number(compacted)}</small>`}>
@@ -124,5 +95,11 @@ function History({ name, current, rows, next, compacted, writable, more, onChang
           <//>
         </div>
       </div>
-    <//>`;
+    <//>
+    ${dialog}`;
 }
+
+const RestoreInvalidJson = ({ problem, write, onClose }) => html`
+  <${Confirm} title="Restore value" confirmLabel="Restore anyway" danger action=${write} onClose=${onClose}>
+    <${JsonWarning} problem=${problem} />
+  <//>`;

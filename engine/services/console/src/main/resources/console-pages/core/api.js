@@ -6,14 +6,35 @@ let logoutListener = () => {};
 // The v3 API returns these errors with status 400, but they require a new login.
 const NEEDS_LOGIN = /user name is empty|revision of auth store is old/;
 
-async function post(path, body, signal) {
+/** Like fetch, with an error message for users. */
+export const send = (url, options) =>
+  fetch(url, options).catch(() => {
+    throw new Error('Cannot reach the member. Check that it is running, or open the console of another member.');
+  });
+
+/** Parses a JSON response. Stops the download and throws the given message if it is larger than maxBytes. */
+export async function readJson(response, maxBytes, tooLargeMessage) {
+  const reader = response.body.getReader();
+  const chunks = [];
+  let bytes = 0;
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    bytes += chunk.value.length;
+    if (bytes > maxBytes) {
+      await reader.cancel();
+      throw new Error(tooLargeMessage);
+    }
+    chunks.push(chunk.value);
+  }
+  return JSON.parse(await new Blob(chunks).text());
+}
+
+/** Sends a request with the user's token, and returns the response if it is successful. */
+export async function post(path, body, signal) {
   // Screens keep polling behind the login form. Fail locally, so that the audit log is not filled with rejected requests.
   if (authError && path !== 'v3/auth/authenticate') throw authError;
   const sentToken = token;
   const headers = { 'X-Quorate-Console': '1', ...(token && { Authorization: token }) };
-  const response = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body), signal }).catch(() => {
-    throw new Error('Cannot reach the member. Check that it is running, or open the console of another member.');
-  });
+  const response = await send(path, { method: 'POST', headers, body: JSON.stringify(body), signal });
   if (response.ok) return response;
   const details = await response.json().catch(() => ({ message: `The member returned HTTP status ${response.status}.` }));
   const error = Object.assign(new Error(details.message ?? details.error?.message), { status: response.status });
@@ -49,6 +70,7 @@ export async function* stream(path, body, signal) {
 export async function logIn(name, password) {
   token = (await rpc('auth/authenticate', { name, password })).token;
   authError = null;
+  dispatchEvent(new Event('login'));
 }
 
 export function onLogout(listener) {

@@ -23,6 +23,21 @@ function json(bytes) {
   }).join('');
 }
 
+/** Returns why a value is not JSON, or null if it is. */
+function jsonError(bytes) {
+  const text = toText(bytes);
+  if (text === null) return 'The value is not text.';
+  try {
+    JSON.parse(text);
+    return null;
+  } catch (error) {
+    return error.message;
+  }
+}
+
+/** Returns the syntax error if a write would replace valid JSON with invalid JSON, or null otherwise. */
+export const jsonRegression = (before, after) => (jsonError(before) ? null : jsonError(after));
+
 export const toHex = bytes => Array.from(bytes, hex).join(' ');
 
 export function fromHex(text) {

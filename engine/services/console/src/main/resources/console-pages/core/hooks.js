@@ -1,5 +1,5 @@
 // Re-exports Preact and defines the hooks that all screens share.
-import { useEffect, useLayoutEffect, useMemo, useState } from '../lib/standalone.module.js';
+import { html, useEffect, useLayoutEffect, useMemo, useState } from '../lib/standalone.module.js';
 import { query } from './api.js';
 import { hex } from './text.js';
 
@@ -57,6 +57,7 @@ export function useQuery(load, inputs, pollMillis) {
     result.error = null;
     setAttempt({});
   };
+  useEvent('login', () => result.error && reload());
   return { ...result, reload };
 }
 
@@ -92,6 +93,24 @@ export function useAction(action) {
     setState(await action(argument).then(result => ({ result }), error => ({ error })));
   };
   return { ...state, run };
+}
+
+/** Returns [dialog, open]. open(Dialog, props) shows a dialog, and onClosed is called when it has closed. */
+export function useDialog(onClosed) {
+  const [current, setCurrent] = useState();
+  const close = () => {
+    setCurrent();
+    onClosed();
+  };
+  const dialog = current && html`<${current.Dialog} ...${current.props} onClose=${close} />`;
+  return [dialog, (Dialog, props) => setCurrent({ Dialog, props })];
+}
+
+/** Returns a signal that is aborted when the component unmounts. */
+export function useUnmountSignal() {
+  const [controller] = useState(() => new AbortController());
+  useLayoutEffect(() => () => controller.abort(), []);
+  return controller.signal;
 }
 
 export function download(name, parts) {

@@ -13,7 +13,7 @@ export const read = async (name, revision, signal) =>
 
 /**
  * Writes the value, or deletes the key if the value is null, provided that the key still has the expected version. Preserves the lease.
- * On a conflict, throws an error whose `latest` property is the current version. All key changes in the console use this function.
+ * On a conflict, throws an error whose `latest` property is the current version.
  */
 export async function compareAndSwap(name, expected, value) {
   const key = btoa(name);

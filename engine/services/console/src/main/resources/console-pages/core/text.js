@@ -28,6 +28,9 @@ export function escapeBytes(bytes) {
   return text.replaceAll('\n', '\\n').replace(/\p{C}/gu, c => `\\u{${hex(c)}}`);
 }
 
+/** Like escapeBytes, for a name that the member returns as text. */
+export const escapeText = text => escapeBytes(fromText(text));
+
 /** Returns the range end that selects all keys with the prefix. */
 export function prefixEnd(prefix) {
   const stem = prefix.replace(/\xff+$/, '');

@@ -1,53 +1,91 @@
 import { query } from '../core/api.js';
-import { escapeBytes, fromText, prefixEnd } from '../core/text.js';
-import { html, useQuery, useState } from '../core/hooks.js';
-import { Badge, Card, ErrorMessage, Heading, QueryResult, Table } from '../components/common.js';
-
-const PERMISSION_TYPES = ['read', 'write', 'read, write'];
+import { escapeText, fromText } from '../core/text.js';
+import { html, useDialog, useQuery, useState } from '../core/hooks.js';
+import * as accounts from '../components/accounts.js';
+import { Badge, Card, ErrorMessage, Heading, QueryResult, RowAction, Table } from '../components/common.js';
 
 export default function Access({ session }) {
   const result = useQuery(signal => query('accounts', {}, signal), []);
-  const userRow = user => [html`<strong>${user.name}</strong>`, user.roles.map(role => html`<${Badge} tone="accent">${role}<//> `)];
-  const roleRow = role => [html`<strong>${role.name}</strong>`, role.permissions.map(permissionRow)];
+  const [dialog, openDialog] = useDialog(result.reload);
+  // Only root can change users and roles.
+  const open = session.root && ((Dialog, props) => openDialog(Dialog, { ...result.data, ...props }));
+  const description = session.root ? 'Users, roles and their permissions.' : 'Your roles and permissions.';
   return html`
-    <${Heading} title="Users & roles" description=${session.root ? 'Users, roles and their permissions.' : 'Your roles and permissions.'} />
+    <${Heading} title="Users & roles" description=${description} />
     ${!session.auth && html`
       <div class="note warn stack">
-        <p><strong>Authentication is disabled: all clients have full access.</strong> To enforce roles, run:</p>
-        <pre class="command">etcdctl user add root && etcdctl auth enable</pre>
+        <p><strong>Authentication is disabled: all clients have full access.</strong> To enforce roles, create the
+          user root, and then run:</p>
+        <pre class="command">etcdctl auth enable</pre>
       </div>`}
     <${QueryResult} result=${result}>${({ users, roles }) => html`
-      ${users.length > 0 && html`<${PermissionCheck} users=${users} />`}
-      <div class="grid two">
-        <${Card} title="Users"><${Table} rows=${users.map(userRow)} empty="No users." /><//>
-        <${Card} title="Roles"><${Table} rows=${roles.map(roleRow)} empty="No roles." /><//>
-      </div>`}
-    <//>`;
+      <${Users} users=${users} open=${open} protectRoot=${session.auth} />
+      <${Roles} roles=${roles} open=${open} />
+      ${users.length > 0 && html`<${PermissionCheck} users=${users} />`}`}
+    <//>
+    ${dialog}`;
 }
 
-function permissionRow({ type, key, rangeEnd }) {
-  return html`<p class="grant"><${Badge}>${PERMISSION_TYPES[type] ?? 'none'}<//> <code>${range(atob(key), atob(rangeEnd))}</code></p>`;
+function Users({ users, open, protectRoot }) {
+  const actions = (user, name) => html`
+    <div class="actions">
+      <${RowAction} label="Roles" of=${name} onClick=${() => open(accounts.EditRoles, { user })} />
+      <${RowAction} label="Password" of=${name} onClick=${() => open(accounts.ChangePassword, { user })} />
+      <${RowAction} label="Delete" of="user ${name}" disabled=${protectRoot && user.name === 'root'}
+        onClick=${() => open(accounts.DeleteUser, { user })} />
+    </div>`;
+  const row = user => [
+    html`<strong class="wrap account">${escapeText(user.name)}</strong>`,
+    html`<div class="row">${user.roles.map(role => html`<${Badge} tone="accent">${escapeText(role)}<//>`)}</div>`,
+    open && actions(user, escapeText(user.name)),
+  ];
+  const add = open && html`<button onClick=${() => open(accounts.AddUser)}>New user…</button>`;
+  return html`<${Card} title="Users" aside=${add}><${Table} rows=${users.map(row)} empty="No users." /><//>`;
 }
 
-function range(from, to) {
-  if (!to) return escapeBytes(from);
-  if (to === '\0') return from > '\0' ? `keys ≥ ${escapeBytes(from)}` : 'all keys';
-  return to === prefixEnd(from) ? `${escapeBytes(from)}…` : `[${escapeBytes(from)}, ${escapeBytes(to)})`;
+function Roles({ roles, open }) {
+  const row = role => {
+    const name = escapeText(role.name);
+    // The role root has full access, regardless of its permissions.
+    const isEditable = open && role.name !== 'root';
+    const grant = permission => html`
+      <p class="grant">
+        <${accounts.Permission} permission=${permission} />
+        ${isEditable && html`
+          <button class="link" onClick=${() => open(accounts.RevokePermission, { role, permission })}>
+            Revoke…
+          </button>`}
+      </p>`;
+    const actions = html`
+      <div class="actions">
+        <${RowAction} label="Grant" of=${name} onClick=${() => open(accounts.GrantPermission, { role })} />
+        <${RowAction} label="Delete" of="role ${name}" onClick=${() => open(accounts.DeleteRole, { role })} />
+      </div>`;
+    return [html`<strong class="wrap account">${name}</strong>`, role.permissions.map(grant), isEditable && actions];
+  };
+  const add = open && html`<button onClick=${() => open(accounts.AddRole)}>New role…</button>`;
+  return html`<${Card} title="Roles" aside=${add}><${Table} rows=${roles.map(row)} empty="No roles." /><//>`;
 }
 
 function PermissionCheck({ users }) {
-  const [user, setUser] = useState(users[0].name);
+  const [selected, setSelected] = useState();
   const [key, setKey] = useState('');
-  const { data, error } = useQuery(async signal => key && query('key-access', { user, key: btoa(fromText(key)) }, signal), [user, key]);
-  const decision = operation => data[operation].length
-    ? html`<p class="note good"><strong>${user} can ${operation}</strong> this key (granted by ${data[operation].join(', ')}).</p>`
-    : html`<p class="note bad"><strong>${user} cannot ${operation}</strong> this key: none of the user's roles permits it.</p>`;
+  const user = (users.find(({ name }) => name === selected) ?? users[0]).name;
+  const check = async signal => key && query('key-access', { user, key: btoa(fromText(key)) }, signal);
+  const { data, error } = useQuery(check, [users, user, key]);
+  const decision = operation => {
+    const roles = data[operation].map(escapeText).join(', ');
+    const summary = html`<strong>${escapeText(user)} ${roles ? 'can' : 'cannot'} ${operation}</strong>`;
+    return roles
+      ? html`<p class="note good">${summary} this key (granted by ${roles}).</p>`
+      : html`<p class="note bad">${summary} this key: none of the user's roles permits it.</p>`;
+  };
   return html`
     <${Card} title="Check permissions">
       <div class="body stack">
         <div class="row">
-          <select aria-label="User" value=${user} onChange=${event => setUser(event.target.value)}>
-            ${users.map(({ name }) => html`<option value=${name}>${name}</option>`)}
+          <select aria-label="User" value=${user} onChange=${event => setSelected(event.target.value)}>
+            ${users.map(({ name }) => html`<option value=${name}>${escapeText(name)}</option>`)}
           </select>
           <input type="search" class="mono grow" aria-label="Key" placeholder="/app/x" value=${key} onInput=${e => setKey(e.target.value)} />
         </div>

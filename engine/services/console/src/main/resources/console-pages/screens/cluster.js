@@ -1,8 +1,11 @@
 import { query } from '../core/api.js';
-import { number, pluralize, size } from '../core/text.js';
+import { escapeText, number, pluralize, size } from '../core/text.js';
 import { html, useQuery } from '../core/hooks.js';
 import { Badge, Card, Heading, Meter, QueryResult, Table } from '../components/common.js';
 import { LoadCharts } from '../components/charts.js';
+import { Backup, Memory } from '../components/resources.js';
+
+const MEMBER_COLUMNS = ['Member', 'Status', 'Version', 'URLs', 'Term', 'Lag', 'DB size', 'Clock offset'];
 
 export default function Cluster() {
   const result = useQuery(signal => query('cluster', {}, signal), [], 2000);
@@ -14,9 +17,10 @@ export default function Cluster() {
       <div class="contents">${warnings.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
       <${Summary} ...${status} />
       <${Card} title="Members">
-        <${Table} columns=${['Name', 'Role', 'ID', 'Client URLs', 'Term', 'Lag', 'DB size', 'Clock offset']} rows=${status.members.map(memberRow)} />
+        <${Table} columns=${MEMBER_COLUMNS} rows=${status.members.map(memberRow)} />
       <//>
-      <${LoadCharts} />`}
+      <${LoadCharts} />
+      <div class="grid two"><${Memory} ...${status.memory} /><${Backup} backup=${status.backup} /></div>`}
     <//>`;
 }
 
@@ -25,8 +29,17 @@ function HealthBadge({ warnings }) {
   return html`<${Badge} tone="${warnings[0].critical ? 'bad' : 'warn'} large">${pluralize(warnings.length, 'warning')}<//>`;
 }
 
-const HealthWarning = ({ critical, summary, remediation, command }) => html`
-  <div class="note stack ${critical ? 'bad' : 'warn'}"><p><strong>${summary}</strong> ${remediation}</p><pre class="command">${command}</pre></div>`;
+const HealthWarning = ({ critical, summary, remediation, command, lastResort }) => html`
+  <div class="note stack ${critical ? 'bad' : 'warn'}">
+    <p><strong>${summary}</strong> ${remediation}</p>
+    <pre class="command">${command}</pre>
+    ${lastResort && html`
+      <details>
+        <summary>${lastResort.condition}</summary>
+        <p>${lastResort.explanation}</p>
+        <pre class="command">${lastResort.command}</pre>
+      </details>`}
+  </div>`;
 
 const Stat = ({ title, value, children }) => html`
   <div class="card stat"><span class="muted">${title}</span><strong class="truncate">${value}</strong><small>${children}</small></div>`;
@@ -43,13 +56,26 @@ const Summary = ({ members, term, revision, compacted, alarms, disk }) => html`
     <//>
   </div>`;
 
-function memberRow({ name, id, clientUrls, self, leader, learner, reachable, progress }) {
+function RoleBadge({ name, reachable, leader, learner }) {
+  if (!name) return html`<${Badge} tone="warn">not started<//>`;
+  if (!reachable) return html`<${Badge} tone="bad">unreachable<//>`;
+  return html`<${Badge} tone=${leader ? 'accent' : ''}>${leader ? 'leader' : learner ? 'learner' : 'follower'}<//>`;
+}
+
+function memberRow(member) {
+  const { name, id, clientUrls, peerUrls, self, reachable, version, backend, progress } = member;
   const clock = millis => (millis ? `${number(Math.abs(millis))} ms ${millis > 0 ? 'ahead' : 'behind'}` : 'in sync');
+  const urls = (label, list) =>
+    list.map(url => html`<div><small class="url-kind">${label}</small> <code>${url}</code></div>`);
+  const numbers = progress && [progress.term, number(progress.lag), size(progress.bytes), clock(progress.clockMillis)];
   return [
-    html`<span class="dot ${reachable ? 'good' : 'bad'}" /><strong>${name || 'not started'}</strong> ${self && html`<small>this member</small>`}`,
-    html`<${Badge} tone=${leader ? 'accent' : ''}>${leader ? 'leader' : learner ? 'learner' : 'follower'}<//>`,
-    html`<code class="muted">${id}</code>`,
-    html`<code>${clientUrls.join(' ')}</code>`,
-    ...(progress ? [progress.term, number(progress.lag), size(progress.bytes), clock(progress.clockMillis)] : ['–', '–', '–', '–']),
+    html`
+      <span class="dot ${reachable ? 'good' : 'bad'}" /><strong>${escapeText(name) || '–'}</strong>
+      ${self && html`<small> this member</small>`}
+      <div><code class="muted">${id}</code></div>`,
+    html`<${RoleBadge} ...${member} />`,
+    html`${version || '–'}${backend && html`<div><small>${backend} backend</small></div>`}`,
+    [urls('client', clientUrls), urls('peer', peerUrls)],
+    ...(numbers ?? ['–', '–', '–', '–']),
   ];
 }

@@ -1,7 +1,8 @@
 import { query } from '../core/api.js';
 import { duration, escapeBytes, number } from '../core/text.js';
-import { html, link, useQuery, useState } from '../core/hooks.js';
-import { Badge, Card, Empty, Heading, KeyLink, Meter, QueryResult, Table } from '../components/common.js';
+import { html, link, useDialog, useQuery, useState } from '../core/hooks.js';
+import { Badge, Card, Empty, Heading, KeyLink, Meter, QueryResult, RowAction, Table } from '../components/common.js';
+import { GrantLease, RenewLease, RevokeLease } from '../components/leases.js';
 
 const POLL_MILLIS = 3000;
 
@@ -34,25 +35,34 @@ function LeaseTable() {
   const load = async signal => ({ ...(await query('leases', { from: pageStarts.at(-1) }, signal)), loadedAt: performance.now() });
   const result = useQuery(load, [pageStarts], POLL_MILLIS);
   const { data: now = 0 } = useQuery(async () => performance.now(), [], 500);
-  const row = ({ id, granted, remaining, keys, firstKeys }) => {
+  const [dialog, open] = useDialog(result.reload);
+  const row = lease => {
+    const { id, granted, remaining, keys, firstKeys } = lease;
     const seconds = Math.max(0, remaining - Math.floor(Math.max(0, now - result.data.loadedAt) / 1000));
     return [
       html`<code>${id}</code>`,
-      duration(seconds),
-      html`<${Meter} ratio=${seconds / granted} />`,
+      html`${duration(seconds)}<${Meter} ratio=${seconds / granted} />`,
       duration(granted),
       html`
         ${firstKeys.map(key => html`<div><${KeyLink} name=${atob(key)} /></div>`)}
         ${keys > firstKeys.length && html`<small>and ${number(keys - firstKeys.length)} more</small>`}`,
+      html`
+        <div class="actions">
+          <${RowAction} label="Renew" of=${id} onClick=${() => open(RenewLease, { lease })} />
+          <${RowAction} label="Revoke" of=${id} onClick=${() => open(RevokeLease, { lease })} />
+        </div>`,
     ];
   };
-  const pager = html`
+  const buttons = html`
     ${pageStarts.length > 1 && html`<button onClick=${() => setPageStarts(pageStarts.slice(0, -1))}>Previous</button>`}
-    ${result.data?.next > 0 && html`<button onClick=${() => setPageStarts([...pageStarts, result.data.next])}>Next</button>`}`;
+    ${result.data?.next > 0 && html`<button onClick=${() => setPageStarts([...pageStarts, result.data.next])}>Next</button>`}
+    <button onClick=${() => open(GrantLease)}>New lease…</button>`;
+  const columns = ['ID', 'Remaining TTL', 'Granted TTL', 'Keys', ''];
   return html`
-    <${Card} title="Leases" aside=${pager}>
+    <${Card} title="Leases" aside=${buttons}>
       <${QueryResult} result=${result}>
-        ${({ rows }) => html`<${Table} columns=${['ID', 'Remaining TTL', '', 'Granted TTL', 'Keys']} rows=${rows.map(row)} empty="No leases to show." />`}
+        ${({ rows }) => html`<${Table} columns=${columns} rows=${rows.map(row)} empty="No leases to show." />`}
       <//>
-    <//>`;
+    <//>
+    ${dialog}`;
 }

@@ -93,6 +93,24 @@ final class Browser implements AutoCloseable {
         return retry("click " + text, () -> driver.findElement(by).click());
     }
 
+    /** Clicks the first element that matches a CSS selector. */
+    Browser clickOn(String selector) {
+        return retry(
+                "click " + selector, () -> driver.findElement(By.cssSelector(selector)).click());
+    }
+
+    /** Selects a file in the file input. */
+    Browser upload(Path file) {
+        By input = By.cssSelector("input[type=file]");
+        return retry("select " + file, () -> driver.findElement(input).sendKeys(file.toString()));
+    }
+
+    Browser awaitAbsent(String selector) {
+        return awaitCondition(
+                selector + " is absent",
+                () -> driver.findElements(By.cssSelector(selector)).isEmpty());
+    }
+
     /** Replaces the contents of an input field. */
     Browser type(String selector, String text) {
         return retry(

@@ -122,10 +122,12 @@ final class ConsoleIT {
         try {
             browser.open("http://" + member.endpoint() + "/console")
                     .awaitText("Healthy")
+                    .awaitText("started without --backup-url")
                     .screenshot("phone");
             List<String> screens =
                     List.of(
                             "/devices/",
+                            "No keys to show",
                             "live",
                             "/registry/",
                             "No leases",
@@ -134,7 +136,7 @@ final class ConsoleIT {
                             "xodus",
                             "Healthy");
             for (int i = 0; i < screens.size(); i++) {
-                browser.press("23456781".substring(i, i + 1)).awaitText("main", screens.get(i));
+                browser.press("234567891".substring(i, i + 1)).awaitText("main", screens.get(i));
                 assertEquals(
                         390L, browser.eval("document.documentElement.scrollWidth"), screens.get(i));
             }
@@ -479,7 +481,7 @@ final class ConsoleIT {
                         .replace("etcdctl ", "");
         browser.awaitCondition(promoteCommand, () -> etcdctl(promoteCommand).exitCode() == 0)
                 .awaitText("Healthy")
-                .awaitText("m2 follower");
+                .awaitText("tr:nth-child(2)", "follower");
 
         long minPointCount = chartPointCount() + (Browser.TAKE_SCREENSHOTS ? 25 : 1);
         browser.awaitCondition(
@@ -499,7 +501,7 @@ final class ConsoleIT {
                 .click("Transfer leadership…")
                 .click("Transfer")
                 .awaitText("m2 is now the leader");
-        browser.click("Close").click("Cluster").awaitText("m2 leader");
+        browser.click("Close").click("Cluster").awaitText("tr:nth-child(2)", "leader");
         secondMember.kill();
         browser.awaitText("m2 is unreachable")
                 .awaitText("This member has no leader")

@@ -21,11 +21,23 @@ import java.util.stream.IntStream;
 /**
  * A JSON gateway client that accesses a member independently of the browser. Strings have one
  * character per byte.
+ *
+ * @param token empty for an anonymous client
  */
-record JsonClient(Member member) {
+record JsonClient(Member member, String token) {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private static final int PUTS_PER_TXN = 128;
+
+    JsonClient(Member member) {
+        this(member, "");
+    }
+
+    JsonClient logIn(String user, String password) {
+        var response =
+                post("/v3/auth/authenticate", "{'name':'%s','password':'%s'}", user, password);
+        return new JsonClient(member, (String) response.get("token"));
+    }
 
     static String base64(String bytes) {
         return Base64.getEncoder().encodeToString(bytes.getBytes(StandardCharsets.ISO_8859_1));
@@ -39,6 +51,7 @@ record JsonClient(Member member) {
                         .POST(
                                 HttpRequest.BodyPublishers.ofString(
                                         json.formatted(values).replace('\'', '"')));
+        if (!token.isEmpty()) request.header("Authorization", token);
         try {
             var response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
             assertEquals(200, response.statusCode(), response::body);

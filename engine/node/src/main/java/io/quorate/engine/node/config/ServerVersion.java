@@ -2,7 +2,9 @@ package io.quorate.engine.node.config;
 
 import io.quorate.api.proto.EtcdRelease;
 
+import java.lang.module.ModuleDescriptor;
 import java.util.Arrays;
+import java.util.Optional;
 
 /** The etcd version that this server implements, and helpers for version strings. */
 public final class ServerVersion {
@@ -13,6 +15,13 @@ public final class ServerVersion {
     public static final String CLUSTER = "3.7.0";
 
     private ServerVersion() {}
+
+    /** Returns the version of Quorate itself, or {@code unknown} on the class path. */
+    public static String release() {
+        return Optional.ofNullable(ServerVersion.class.getModule().getDescriptor())
+                .flatMap(ModuleDescriptor::rawVersion)
+                .orElse("unknown");
+    }
 
     /**
      * Returns {@code 3.7} for {@code 3.7.0}. Strings with fewer than two dots are returned

@@ -676,5 +676,10 @@ public record ServerConfig(
         public static Storage of(String plugin) {
             return new Storage(plugin, plugin, Map.of(), Optional.empty());
         }
+
+        /** Names the storage backend for display, such as {@code file}. */
+        public String backendName() {
+            return log.equals(state) ? state : state + " (log: " + log + ")";
+        }
     }
 }

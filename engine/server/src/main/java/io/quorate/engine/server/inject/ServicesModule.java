@@ -71,6 +71,7 @@ final class ServicesModule {
                 http.corsOrigins(),
                 http.hostWhitelist(),
                 http.commandLine(),
+                config.storage().backendName(),
                 tracer);
     }
 }

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The HTTP extensions that are installed and enabled. Immutable. */
 @Singleton
@@ -107,7 +108,11 @@ public final class HttpExtensions {
                 hostNames(),
                 plugins.list().stream().map(HttpExtensions::toPluginInfo).toList(),
                 config.http().extensions().changedFlags(),
-                config.http().extensions().productName());
+                config.http().extensions().productName(),
+                config.storage().backendName(),
+                enabledExtensions.stream()
+                        .map(HttpExtension::name)
+                        .collect(Collectors.toUnmodifiableSet()));
     }
 
     private static ServerInfo.Plugin toPluginInfo(PluginRegistry.PluginInfo plugin) {

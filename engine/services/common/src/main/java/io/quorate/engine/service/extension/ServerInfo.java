@@ -13,6 +13,8 @@ import java.util.Set;
  * @param plugins all installed plugins
  * @param changedFlags the non-default flag values, by flag name
  * @param productName the name of the distribution; arbitrary text, which must be escaped
+ * @param backend the name of the storage backend
+ * @param extensions the names of the enabled HTTP extensions
  */
 public record ServerInfo(
         Path dataDir,
@@ -20,7 +22,9 @@ public record ServerInfo(
         Set<String> hostNames,
         List<Plugin> plugins,
         Map<String, String> changedFlags,
-        String productName) {
+        String productName,
+        String backend,
+        Set<String> extensions) {
     /** A plugin, as listed by {@code etcd plugins}. */
     public record Plugin(String name, String kind, String version, String description) {}
 }

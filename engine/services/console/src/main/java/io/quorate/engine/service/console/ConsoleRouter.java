@@ -39,10 +39,22 @@ final class ConsoleRouter {
     private static final Set<String> ALLOWED_V3_PATHS =
             Set.of(
                     "/v3/auth/authenticate",
+                    "/v3/auth/role/add",
+                    "/v3/auth/role/delete",
+                    "/v3/auth/role/grant",
+                    "/v3/auth/role/revoke",
+                    "/v3/auth/user/add",
+                    "/v3/auth/user/changepw",
+                    "/v3/auth/user/delete",
+                    "/v3/auth/user/grant",
+                    "/v3/auth/user/revoke",
                     "/v3/cluster/member/add",
                     "/v3/kv/compaction",
                     "/v3/kv/range",
                     "/v3/kv/txn",
+                    "/v3/lease/grant",
+                    "/v3/lease/keepalive",
+                    "/v3/lease/revoke",
                     "/v3/maintenance/defragment",
                     "/v3/maintenance/snapshot",
                     "/v3/maintenance/transfer-leadership",
@@ -69,12 +81,13 @@ final class ConsoleRouter {
     private static Map<String, QueryHandler> createHandlers(
             ExtensionHost host, ServerInfo serverInfo, InstantSource clock) {
         StateMachine state = host.node().state();
-        var cluster = new ClusterStatusCollector(host.node(), serverInfo, clock);
         var metrics = new MetricsQuery(host.metrics());
+        var cluster = new ClusterStatusCollector(host.node(), serverInfo, metrics, clock);
         return Map.ofEntries(
-                Map.entry("session", AccountQueries::session),
-                Map.entry("accounts", AccountQueries::listUsersAndRoles),
-                Map.entry("key-access", AccountQueries::keyAccess),
+                Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
+                Map.entry(
+                        "accounts", QueryHandler.aboutAccounts(AccountQueries::listUsersAndRoles)),
+                Map.entry("key-access", QueryHandler.aboutAccounts(AccountQueries::keyAccess)),
                 Map.entry("cluster", context -> cluster.collect()),
                 Map.entry("chart-metrics", context -> metrics.chartMetrics()),
                 Map.entry("children", new ChildrenQuery(state)),

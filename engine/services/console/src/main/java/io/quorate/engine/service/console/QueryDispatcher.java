@@ -63,7 +63,7 @@ final class QueryDispatcher {
             caller = authenticate(request);
             AuthState auth = auth();
             auth.requireUser(caller);
-            auth.requireCurrentRevision(caller);
+            if (handler.requiresCurrentAuthRevision()) auth.requireCurrentRevision(caller);
             byte[] response =
                     executeWithLimits(
                             handler,

@@ -40,7 +40,7 @@ public final class HttpRoutes {
 
     /** Creates the routes for a member that accepts any host name. */
     public HttpRoutes(Node node, MetricRegistry metrics, Set<String> corsOrigins) {
-        this(node, metrics, corsOrigins, ANY_HOST, List.of("etcd"), Optional.empty());
+        this(node, metrics, corsOrigins, ANY_HOST, List.of("etcd"), "", Optional.empty());
     }
 
     /**
@@ -53,6 +53,7 @@ public final class HttpRoutes {
      *     ports, or {@link #ANY_HOST}
      * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
      *     redacted
+     * @param backend the name of the storage backend, which is reported to other members
      * @param tracer traces the reads of health checks; empty if tracing is disabled
      */
     public HttpRoutes(
@@ -61,13 +62,14 @@ public final class HttpRoutes {
             Set<String> corsOrigins,
             Set<String> hostAllowlistFilter,
             List<String> commandLine,
+            String backend,
             Optional<Tracer> tracer) {
         ProcessMetrics.register(metrics);
         this.versionEndpoint = new VersionEndpoint(node);
         this.healthEndpoints = new HealthEndpoints(node, metrics, tracer);
         this.membersEndpoints = new MembersEndpoints(node);
         this.leaseEndpoints = new LeaseEndpoints(node);
-        this.peerProbeEndpoints = new PeerStatusEndpoints(node, Clock.systemDefaultZone());
+        this.peerProbeEndpoints = new PeerStatusEndpoints(node, Clock.systemDefaultZone(), backend);
         this.metricsEndpoint = new MetricsEndpoint(metrics);
         this.debugVarsEndpoint = new DebugVarsEndpoint(node, commandLine);
         this.hostAllowlistFilter = new HostAllowlistFilter(hostAllowlistFilter);

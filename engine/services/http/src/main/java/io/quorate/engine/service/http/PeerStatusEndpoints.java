@@ -12,6 +12,7 @@ import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.v2store.V2Store;
@@ -40,15 +41,18 @@ final class PeerStatusEndpoints implements HttpService {
 
     private final Node node;
     private final Clock clock;
+    private final String backend;
 
     /**
      * Creates the endpoints.
      *
      * @param clock supplies the time in probe responses, from which peers estimate clock skew
+     * @param backend the name of the storage backend
      */
-    PeerStatusEndpoints(Node node, Clock clock) {
+    PeerStatusEndpoints(Node node, Clock clock, String backend) {
         this.node = node;
         this.clock = clock;
+        this.backend = backend;
     }
 
     @Override
@@ -66,7 +70,10 @@ final class PeerStatusEndpoints implements HttpService {
         PlainResponses.send(request, response, "{\"OK\":true,\"Now\":\"" + now + "\"}\n");
     }
 
-    /** Reports this member's replication progress and clock, for the console of another member. */
+    /**
+     * Reports this member's replication progress, clock, version and backend, for the console of
+     * another member.
+     */
     private void handleProgress(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) return;
         JsonWriter json = JsonWriter.plain().beginObject();
@@ -75,6 +82,8 @@ final class PeerStatusEndpoints implements HttpService {
         json.name("applied").value(node.appliedIndex());
         json.name("bytes").value(node.state().sizeOnDisk());
         json.name("millis").value(clock.millis());
+        json.name("version").value(ServerVersion.release());
+        json.name("backend").value(backend);
         response.header(PlainResponses.APPLICATION_JSON);
         PlainResponses.send(request, response, json.endObject().toString());
     }

@@ -364,6 +364,7 @@ class HttpRoutesTest {
                         HttpRoutes.NO_ORIGINS,
                         Set.of("db.example", "::1"),
                         List.of("etcd"),
+                        "memory",
                         Optional.empty())
                 .addClientRoutes(routing);
         startWebServer(routing);

@@ -2,6 +2,7 @@ package io.quorate.engine.service.console.status;
 
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
+import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;
@@ -17,8 +18,10 @@ public final class AccountQueries {
      * The current user.
      *
      * @param readable the key ranges that the user may read
+     * @param v2 whether this member serves the v2 API
      */
-    public record Session(boolean auth, String user, boolean root, List<Span> readable) {}
+    public record Session(
+            boolean auth, String user, boolean root, List<Span> readable, boolean v2) {}
 
     public record Span(byte[] from, Optional<byte[]> to) {}
 
@@ -31,7 +34,7 @@ public final class AccountQueries {
     /** The roles that grant a user read and write access to a key. */
     public record KeyAccess(List<String> read, List<String> write) {}
 
-    public static Session session(QueryContext context) {
+    public static Session session(QueryContext context, ServerInfo serverInfo) {
         ConsoleUser consoleUser = context.user();
         List<Span> readable =
                 consoleUser.readable().stream()
@@ -41,7 +44,8 @@ public final class AccountQueries {
                 consoleUser.auth().enabled(),
                 consoleUser.caller().user(),
                 consoleUser.isRoot(),
-                readable);
+                readable,
+                serverInfo.extensions().contains("v2"));
     }
 
     public static UsersAndRoles listUsersAndRoles(QueryContext context) {

@@ -1,12 +1,14 @@
 package io.quorate.engine.service.console.status;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
  * The state of the cluster as seen by this member. IDs are hexadecimal.
  *
  * @param compacted the compact revision; -1 if there has been no compaction
+ * @param backup empty if this member has no {@code --backup-url}
  * @param alarms the types of the active alarms
  */
 public record ClusterStatus(
@@ -15,6 +17,8 @@ public record ClusterStatus(
         long revision,
         long compacted,
         Disk disk,
+        Memory memory,
+        Optional<Backup> backup,
         List<String> alarms,
         List<Peer> members) {
     /**
@@ -26,10 +30,40 @@ public record ClusterStatus(
     public record Disk(long bytes, long inUse, long quota, long free) {}
 
     /**
+     * The memory usage of this member.
+     *
+     * @param shares the shares of the memory budget, by name
+     */
+    public record Memory(Usage heap, Map<String, Usage> shares) {}
+
+    /** The usage of a limited amount of memory, in bytes. */
+    public record Usage(long used, long capacity) {}
+
+    /**
+     * The state of the continuous backup, as far as this member knows it.
+     *
+     * @param lagSeconds the age of the oldest write that is not known to be in the backup
+     * @param revision the last revision in the backup
+     * @param snapshotSeconds the Unix time of the last snapshot; 0 if there is none
+     * @param uploading whether this member is the one that uploads
+     * @param failures the number of failed attempts since this member started
+     * @param gaps the number of gaps in the backed-up log since this member started
+     */
+    public record Backup(
+            long lagSeconds,
+            long revision,
+            long snapshotSeconds,
+            boolean uploading,
+            long failures,
+            long gaps) {}
+
+    /**
      * A cluster member.
      *
      * @param name empty until the member has started
      * @param reachable whether the member is reachable
+     * @param version the product and its version; empty if unknown
+     * @param backend the storage backend; empty if unknown
      * @param progress empty if the member is unreachable or runs upstream etcd
      */
     public record Peer(
@@ -41,6 +75,8 @@ public record ClusterStatus(
             boolean leader,
             boolean learner,
             boolean reachable,
+            String version,
+            String backend,
             Optional<Progress> progress) {}
 
     /**

@@ -2,6 +2,7 @@ package io.quorate.engine.service.console.status;
 
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeStatus;
+import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.extension.ServerInfo;
@@ -30,6 +31,7 @@ public final class ClusterStatusCollector {
 
     private final Node node;
     private final ServerInfo serverInfo;
+    private final MetricsQuery metrics;
     private final InstantSource clock;
 
     // Guarded by this.
@@ -38,11 +40,17 @@ public final class ClusterStatusCollector {
 
     public record Report(ClusterStatus status, List<HealthWarning> warnings) {}
 
-    private record PeerResponse(long committedIndex, Optional<ClusterStatus.Progress> progress) {}
+    private record PeerResponse(
+            long committedIndex,
+            String version,
+            String backend,
+            Optional<ClusterStatus.Progress> progress) {}
 
-    public ClusterStatusCollector(Node node, ServerInfo serverInfo, InstantSource clock) {
+    public ClusterStatusCollector(
+            Node node, ServerInfo serverInfo, MetricsQuery metrics, InstantSource clock) {
         this.node = node;
         this.serverInfo = serverInfo;
+        this.metrics = metrics;
         this.clock = clock;
     }
 
@@ -62,6 +70,8 @@ public final class ClusterStatusCollector {
                         node.state().revision(),
                         node.state().compactRevision(),
                         disk,
+                        metrics.memory(),
+                        metrics.backup(),
                         node.alarms().stream().map(Alarm::typeName).distinct().toList(),
                         status.members().stream()
                                 .sorted(Comparator.comparing(Member::name))
@@ -70,9 +80,18 @@ public final class ClusterStatusCollector {
         return new Report(clusterStatus, HealthWarning.warningsFor(clusterStatus));
     }
 
-    private static ClusterStatus.Peer describeMember(
+    private ClusterStatus.Peer describeMember(
             Member member, NodeStatus status, Map<Long, PeerResponse> responsesById) {
         boolean self = member.id() == status.memberId();
+        Optional<PeerResponse> response =
+                self
+                        ? Optional.of(
+                                new PeerResponse(
+                                        status.committedIndex(),
+                                        quorateVersion(ServerVersion.release()),
+                                        serverInfo.backend(),
+                                        Optional.of(localProgress(status, responsesById))))
+                        : Optional.ofNullable(responsesById.get(member.id()));
         return new ClusterStatus.Peer(
                 Long.toHexString(member.id()),
                 member.name(),
@@ -81,11 +100,15 @@ public final class ClusterStatusCollector {
                 self,
                 member.id() == status.leader(),
                 member.learner(),
-                self || responsesById.containsKey(member.id()),
-                self
-                        ? Optional.of(localProgress(status, responsesById))
-                        : Optional.ofNullable(responsesById.get(member.id()))
-                                .flatMap(PeerResponse::progress));
+                response.isPresent(),
+                response.map(PeerResponse::version).orElse(""),
+                response.map(PeerResponse::backend).orElse(""),
+                response.flatMap(PeerResponse::progress));
+    }
+
+    /** An earlier build of Quorate does not report its version. */
+    private static String quorateVersion(String version) {
+        return ("Quorate " + version).strip();
     }
 
     private static ClusterStatus.Progress localProgress(
@@ -121,10 +144,9 @@ public final class ClusterStatusCollector {
             try {
                 return Optional.of(poll(url));
             } catch (IOException | IllegalArgumentException | ConsoleException e) {
-                boolean timedOut = e instanceof SocketTimeoutException;
-                if (!timedOut && isReachable(url)) {
-                    return Optional.of(new PeerResponse(0, Optional.empty()));
-                }
+                if (e instanceof SocketTimeoutException) continue;
+                Optional<PeerResponse> response = pollVersion(url);
+                if (response.isPresent()) return response;
             }
         }
         return Optional.empty();
@@ -134,22 +156,26 @@ public final class ClusterStatusCollector {
      * Probes {@code /version}, because upstream etcd has no progress endpoint and must not be
      * reported as unreachable.
      */
-    private boolean isReachable(String url) {
+    private Optional<PeerResponse> pollVersion(String url) {
         try {
-            node.getFromPeer(url, "/version", PEER_TIMEOUT);
-            return true;
-        } catch (IOException | IllegalArgumentException e) {
-            return false;
+            String version = getJson(url, "/version").text("etcdserver");
+            return Optional.of(new PeerResponse(0, "etcd " + version, "", Optional.empty()));
+        } catch (IOException | IllegalArgumentException | ConsoleException e) {
+            return Optional.empty();
         }
+    }
+
+    private QueryArguments getJson(String url, String path) throws IOException {
+        byte[] body = node.getFromPeer(url, path, PEER_TIMEOUT);
+        return QueryArguments.parse(new String(body, StandardCharsets.UTF_8));
     }
 
     /** Polls one peer. Lag and clock skew are lower bounds that exclude the round-trip time. */
     private PeerResponse poll(String url) throws IOException {
         long committedIndex = node.committedIndex();
         long sentMillis = clock.millis();
-        byte[] body = node.getFromPeer(url, "/members/progress", PEER_TIMEOUT);
+        QueryArguments response = getJson(url, "/members/progress");
         long receivedMillis = Math.max(sentMillis, clock.millis());
-        QueryArguments response = QueryArguments.parse(new String(body, StandardCharsets.UTF_8));
         long peerMillis = response.number("millis");
         var progress =
                 new ClusterStatus.Progress(
@@ -157,6 +183,10 @@ public final class ClusterStatusCollector {
                         Math.max(0, committedIndex - response.number("applied")),
                         response.number("bytes"),
                         peerMillis - Math.clamp(peerMillis, sentMillis, receivedMillis));
-        return new PeerResponse(response.number("committed"), Optional.of(progress));
+        return new PeerResponse(
+                response.number("committed"),
+                quorateVersion(response.text("version")),
+                response.text("backend"),
+                Optional.of(progress));
     }
 }

@@ -11,8 +11,16 @@ import java.util.Optional;
  * @param summary a description of the problem
  * @param remediation the recommended action
  * @param command a shell command; never contains text supplied by a member
+ * @param lastResort an irreversible action, for the case that the remediation is impossible
  */
-public record HealthWarning(boolean critical, String summary, String remediation, String command) {
+public record HealthWarning(
+        boolean critical,
+        String summary,
+        String remediation,
+        String command,
+        Optional<LastResort> lastResort) {
+    private static final long MAX_BACKUP_LAG_SECONDS = 60;
+    private static final double MAX_STATE_MEMORY_USAGE = 0.8;
     private static final long MAX_LAG_ENTRIES = 1000;
     private static final long MAX_CLOCK_SKEW_MILLIS = 1000;
     private static final long LOW_SPACE_BYTES = 256 << 20;
@@ -20,10 +28,23 @@ public record HealthWarning(boolean critical, String summary, String remediation
     private static final String STATUS_COMMAND = "etcdctl endpoint status --cluster -w table";
     private static final String DEFRAG_COMMAND = "etcdctl defrag --cluster";
 
+    /**
+     * An irreversible action.
+     *
+     * @param condition when it is appropriate
+     * @param command a shell command; never contains text supplied by a member
+     */
+    public record LastResort(String condition, String explanation, String command) {}
+
+    private HealthWarning(boolean critical, String summary, String remediation, String command) {
+        this(critical, summary, remediation, command, Optional.empty());
+    }
+
     /** Returns all current problems, the critical ones first. */
     static List<HealthWarning> warningsFor(ClusterStatus status) {
         List<HealthWarning> warnings = new ArrayList<>();
-        if (status.members().stream().noneMatch(ClusterStatus.Peer::leader)) {
+        boolean hasLeader = status.members().stream().anyMatch(ClusterStatus.Peer::leader);
+        if (!hasLeader) {
             warnings.add(
                     new HealthWarning(
                             true,
@@ -35,8 +56,10 @@ public record HealthWarning(boolean critical, String summary, String remediation
         }
         for (String alarm : status.alarms()) warnings.add(forAlarm(alarm, status));
         checkDisk(status).ifPresent(warnings::add);
+        checkMemory(status).ifPresent(warnings::add);
+        status.backup().flatMap(HealthWarning::checkBackup).ifPresent(warnings::add);
         for (ClusterStatus.Peer member : status.members()) {
-            checkMember(member).ifPresent(warnings::add);
+            checkMember(member, hasLeader).ifPresent(warnings::add);
         }
         return warnings;
     }
@@ -88,21 +111,61 @@ public record HealthWarning(boolean critical, String summary, String remediation
         return Optional.empty();
     }
 
-    private static Optional<HealthWarning> checkMember(ClusterStatus.Peer member) {
+    private static Optional<HealthWarning> checkMemory(ClusterStatus status) {
+        ClusterStatus.Usage state = status.memory().shares().get("state");
+        if (state == null
+                || state.capacity() <= 0
+                || state.used() <= MAX_STATE_MEMORY_USAGE * state.capacity()) {
+            return Optional.empty();
+        }
+        return nonCriticalWarning(
+                "The state uses "
+                        + 100 * state.used() / state.capacity()
+                        + "% of its memory share.",
+                "Writes are rejected when it is full. Raise --memory-limit, or delete unneeded keys and compact.",
+                reclaimSpaceCommand(status));
+    }
+
+    private static Optional<HealthWarning> checkBackup(ClusterStatus.Backup backup) {
+        if (backup.lagSeconds() <= MAX_BACKUP_LAG_SECONDS) return Optional.empty();
+        return nonCriticalWarning(
+                "The backup is " + backup.lagSeconds() + " seconds behind.",
+                "Check that the backup store is reachable and has space; the log of the leader names the error. Until it recovers, take snapshots:",
+                "etcdctl snapshot save snapshot.db");
+    }
+
+    /** Offers to remove a member only if there is a leader, because removal needs a quorum. */
+    private static Optional<HealthWarning> checkMember(
+            ClusterStatus.Peer member, boolean hasLeader) {
         String name = "Member " + (member.name().isEmpty() ? member.id() : member.name());
         String removeCommand = "etcdctl member remove " + member.id();
         if (member.name().isEmpty()) {
-            return nonCriticalWarning(
-                    name + " was added but has not started.",
-                    "Start it with --initial-cluster-state=existing. If it was added by mistake:",
-                    removeCommand);
+            var removal =
+                    new LastResort(
+                            "If it was added by mistake",
+                            "Remove it from the cluster:",
+                            removeCommand);
+            return Optional.of(
+                    new HealthWarning(
+                            false,
+                            name + " was added but has not started.",
+                            "Start it with --initial-cluster-state=existing and the peer URL that is listed by:",
+                            "etcdctl member list -w table",
+                            Optional.of(removal).filter(_ -> hasLeader)));
         }
         if (!member.reachable()) {
-            return nonCriticalWarning(
-                    name + " is unreachable.",
-                    "Start it, or check the network to its peer URL."
-                            + " If it is permanently lost and the cluster has a quorum:",
-                    removeCommand);
+            var removal =
+                    new LastResort(
+                            "If its host or data is permanently lost",
+                            "Remove it, and then add a new member. A removed member cannot rejoin with its data.",
+                            removeCommand);
+            return Optional.of(
+                    new HealthWarning(
+                            false,
+                            name + " is unreachable.",
+                            "If it has stopped, check its log and restart it with its data directory; it catches up automatically. If it is running, check the network to its peer URL. Then verify:",
+                            "etcdctl endpoint health --cluster",
+                            Optional.of(removal).filter(_ -> hasLeader)));
         }
         if (member.progress().isEmpty()) return Optional.empty();
         ClusterStatus.Progress progress = member.progress().get();

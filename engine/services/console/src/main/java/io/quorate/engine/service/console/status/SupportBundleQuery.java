@@ -5,12 +5,10 @@ import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.service.extension.ServerInfo;
 
-import java.lang.module.ModuleDescriptor;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -46,11 +44,7 @@ public record SupportBundleQuery(
     private static Map<String, String> versions() {
         Runtime runtime = Runtime.getRuntime();
         Map<String, String> versions = new LinkedHashMap<>();
-        versions.put(
-                "Quorate",
-                Optional.ofNullable(SupportBundleQuery.class.getModule().getDescriptor())
-                        .flatMap(ModuleDescriptor::rawVersion)
-                        .orElse("unknown"));
+        versions.put("Quorate", ServerVersion.release());
         versions.put("etcd API", ServerVersion.ETCD);
         versions.put("Java", Runtime.version() + ", " + System.getProperty("java.vendor"));
         versions.put("System", System.getProperty("os.name") + " " + System.getProperty("os.arch"));
