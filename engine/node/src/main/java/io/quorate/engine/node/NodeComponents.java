@@ -190,7 +190,7 @@ final class NodeComponents {
         this.nanoTime = runtime.nanoTime();
         this.metrics = new NodeMetrics(registry);
         this.log = log;
-        this.store = new InstrumentedStateStore(store, metrics.openViews);
+        this.store = new InstrumentedStateStore(store, metrics, nanoTime);
         this.state =
                 StateMachine.open(
                         this.store,

@@ -2,6 +2,7 @@ package io.quorate.engine.node;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.state.watch.WatchHub;
+import io.quorate.engine.v2store.V2Store;
 
 /** Registers the metrics that are read from a running member at each scrape, under etcd's names. */
 final class NodeGauges {
@@ -61,6 +62,22 @@ final class NodeGauges {
                         + " etcd.",
                 () -> node.state().protocol().version());
         registerWatchGauges(registry, node.state().watches());
+        registerV2Gauges(registry, node.state().v2Store());
+    }
+
+    private static void registerV2Gauges(MetricRegistry registry, V2Store store) {
+        registry.counter(
+                "etcd_debugging_store_expires_total",
+                "Total number of expired keys.",
+                store.statistics()::expiredCount);
+        registry.counter(
+                "etcd_debugging_store_watch_requests_total",
+                "Total number of incoming watch requests (new or reestablished).",
+                store.statistics()::watchCount);
+        registry.gauge(
+                "etcd_debugging_store_watchers",
+                "Count of currently active watchers.",
+                store::watcherCount);
     }
 
     private static void registerWatchGauges(MetricRegistry registry, WatchHub watches) {

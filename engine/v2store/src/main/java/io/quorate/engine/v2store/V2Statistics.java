@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class V2Statistics {
     private final Map<Operation, Outcomes> outcomes = new EnumMap<>(Operation.class);
     private final LongAdder expiredCount = new LongAdder();
+    private final LongAdder watchCount = new LongAdder();
 
     /** The counted operations, in the order in which etcd reports them. */
     public enum Operation {
@@ -43,6 +44,10 @@ public final class V2Statistics {
         expiredCount.add(nodes);
     }
 
+    void recordWatch() {
+        watchCount.increment();
+    }
+
     public long successCount(Operation operation) {
         return outcomes(operation).successCount.sum();
     }
@@ -53,5 +58,10 @@ public final class V2Statistics {
 
     public long expiredCount() {
         return expiredCount.sum();
+    }
+
+    /** Returns the number of watch requests, including rejected ones. */
+    public long watchCount() {
+        return watchCount.sum();
     }
 }

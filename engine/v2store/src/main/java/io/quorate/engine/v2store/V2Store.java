@@ -223,6 +223,7 @@ public final class V2Store {
      */
     public V2WatchResult watch(
             String path, boolean recursive, boolean stream, long sinceIndex, Runnable listener) {
+        statistics.recordWatch();
         return watchHub.watch(V2Path.clean(path), recursive, stream, sinceIndex, listener);
     }
 

@@ -10,7 +10,10 @@ public record DiskCounters(double logSyncs, double commits) {
     static final DiskCounters ZERO = new DiskCounters(0, 0);
 
     private static final String LOG_SYNCS = "etcd_disk_wal_fsync_duration_seconds_count";
-    private static final String COMMITS = "etcd_disk_backend_commit_duration_seconds_count";
+
+    /** Unlike {@code etcd_disk_backend_commit_duration_seconds}, excludes lazy commits. */
+    private static final String COMMITS =
+            "etcd_debugging_disk_backend_commit_write_duration_seconds_count";
 
     public static DiskCounters fromMetrics(MetricsSnapshot metrics) {
         return new DiskCounters(metrics.value(LOG_SYNCS), metrics.value(COMMITS));

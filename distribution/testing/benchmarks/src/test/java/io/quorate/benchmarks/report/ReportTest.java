@@ -49,7 +49,7 @@ final class ReportTest {
                                                 + " 3",
                                         "etcd_disk_wal_fsync_duration_seconds_sum 0.25",
                                         "etcd_disk_wal_fsync_duration_seconds_count 1.2e+06",
-                                        "etcd_disk_backend_commit_duration_seconds_count 7")));
+                                        "etcd_debugging_disk_backend_commit_write_duration_seconds_count 7")));
         assertEquals(new DiskCounters(1_200_000, 7), counters);
         assertEquals(new DiskCounters(0, 0), counters.since(counters));
     }

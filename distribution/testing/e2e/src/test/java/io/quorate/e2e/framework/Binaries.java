@@ -127,7 +127,17 @@ public final class Binaries {
                 "promtool",
                 "PROMTOOL",
                 CACHE_DIRECTORY.resolve("prometheus").resolve("promtool"),
-                "promtool.sh");
+                "prometheus.sh");
+    }
+
+    /** Returns the Prometheus server. */
+    public static Path prometheus() {
+        return findReferenceProgram(
+                "Prometheus",
+                "prometheus",
+                "PROMETHEUS",
+                CACHE_DIRECTORY.resolve("prometheus").resolve("prometheus"),
+                "prometheus.sh");
     }
 
     /**

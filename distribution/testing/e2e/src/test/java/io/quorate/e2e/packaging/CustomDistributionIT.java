@@ -55,6 +55,7 @@ class CustomDistributionIT {
                                 Path.of(
                                         System.getProperty("quorate.base"),
                                         "distribution/packaging/tarball/core.yml")));
+        ReleaseArtifacts.sh(home, "ls conf/monitoring/alerts.yml conf/monitoring/dashboard.json");
         String listing =
                 ReleaseArtifacts.sh(home, "ls lib licenses; cat licenses/README.md sbom.cdx.json");
         for (String excluded :

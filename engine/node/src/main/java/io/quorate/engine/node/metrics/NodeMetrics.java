@@ -47,6 +47,7 @@ public final class NodeMetrics {
     public final SnapshotMetrics snapshots;
     public final LeaseMetrics leases;
     public final Histogram indexCompactionPause;
+    public final Histogram stateCommitDuration;
 
     private final MetricRegistry registry;
     private final Set<Gauge> stateGauges = ConcurrentHashMap.newKeySet();
@@ -157,7 +158,7 @@ public final class NodeMetrics {
                         "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
                         "Bucketed histogram of index compaction pause duration.",
                         Histogram.exponentialBuckets(0.5, 2, 14));
-        PlaceholderMetrics.register(registry);
+        stateCommitDuration = StorageMetrics.commitHistogram(registry);
         registry.gauge(
                 "etcd_server_go_version",
                 "Which Go version server is running with. 1 for 'server_go_version' label with"

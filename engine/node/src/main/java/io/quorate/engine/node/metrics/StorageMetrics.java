@@ -26,14 +26,21 @@ public final class StorageMetrics {
                         "etcd_disk_wal_write_duration_seconds",
                         "The latency distributions of write called by WAL.",
                         BUCKETS);
-        commitDuration =
-                metrics.histogram(
-                        "etcd_disk_backend_commit_duration_seconds",
-                        "The latency distributions of commit called by backend.",
-                        BUCKETS);
+        commitDuration = commitHistogram(metrics);
         commitWriteDuration = commitPhaseHistogram(metrics, "write");
         commitRebalanceDuration = commitPhaseHistogram(metrics, "rebalance");
         commitSpillDuration = commitPhaseHistogram(metrics, "spill");
+    }
+
+    /**
+     * Returns the histogram of all commits to the state store. Backends report the synced commits,
+     * and the engine times the lazy ones. The histograms of the phases count only synced commits.
+     */
+    static Histogram commitHistogram(MetricRegistry metrics) {
+        return metrics.histogram(
+                "etcd_disk_backend_commit_duration_seconds",
+                "The latency distributions of commit called by backend.",
+                BUCKETS);
     }
 
     private static Histogram commitPhaseHistogram(MetricRegistry metrics, String phase) {

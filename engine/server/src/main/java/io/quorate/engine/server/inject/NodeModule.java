@@ -29,6 +29,7 @@ import io.quorate.engine.server.plugin.ContinuousBackupFactory;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DecoratorCheck;
+import io.quorate.engine.server.storage.DiskMetrics;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.spi.storage.StorageProvider;
@@ -59,13 +60,16 @@ final class NodeModule {
         Takeover.runIfNeeded(config, plugins, memory);
         BackendChange.runIfNeeded(config, plugins);
         DecoratorCheck.warnAboutOldFiles(config);
-        return Stores.open(
-                config.storage(),
-                directory,
-                plugins,
-                memory,
-                new StorageMetrics(metrics)::observe,
-                lifecycle::storageFailed);
+        Stores stores =
+                Stores.open(
+                        config.storage(),
+                        directory,
+                        plugins,
+                        memory,
+                        new StorageMetrics(metrics)::observe,
+                        lifecycle::storageFailed);
+        DiskMetrics.register(metrics, config.storage(), directory, stores.log());
+        return stores;
     }
 
     /**

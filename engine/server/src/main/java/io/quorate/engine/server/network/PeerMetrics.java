@@ -105,6 +105,8 @@ final class PeerMetrics implements TransportMetrics {
     public synchronized void connected(long to) {
         if (connectionsByPeer.merge(to, 1, Integer::sum) > 1) return;
         setActiveConnections(to, 1);
+        // Without a sample of zero, rate() would miss the first failures.
+        sendFailed(to, 0);
         LOG.log(INFO, "peer became active", LogFields.of("peer-id", hex(to)));
         LOG.log(INFO, "established TCP streaming connection with remote peer", streamFields(to));
     }
