@@ -53,6 +53,19 @@ public final class TestPluginBuilder {
                         "throw new AssertionError();");
     }
 
+    /** Returns a storage decorator that can be created, but implements nothing. */
+    public static TestPluginBuilder storageDecorator() {
+        return new TestPluginBuilder(STORAGE_SPI, "StorageDecoratorProvider")
+                .withMethod(
+                        "public StorageDecorator create(io.quorate.spi.plugin.Settings settings)",
+                        """
+                        return new StorageDecorator() {
+                            public RaftLogDecorator decorateLog(RaftLog log, StorageDecoratorEnv env) { return null; }
+                            public StateStoreDecorator decorateState(StateStore state, StorageDecoratorEnv env) { return null; }
+                        };
+                        """);
+    }
+
     public static TestPluginBuilder transport() {
         return new TestPluginBuilder(TRANSPORT_SPI, "TransportProvider")
                 .withMethod(

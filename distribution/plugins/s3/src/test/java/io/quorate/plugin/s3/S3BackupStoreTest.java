@@ -29,6 +29,8 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -116,6 +118,23 @@ class S3BackupStoreTest {
         assertTrue(request.contains("Content-MD5: kAFQmDzST7DWlj99KOF/cg==\n"), request);
         assertTrue(request.contains("Content-Length: 3\n"), request);
         assertFalse(request.toLowerCase(Locale.ROOT).contains("chunked"), request);
+    }
+
+    @Test
+    void changedCredentialsFileIsReadAgain() throws IOException {
+        serve(response(200, ""));
+        Path file = directory.resolve("credentials");
+        try (BackupStore store = open()) {
+            store.delete("object");
+            Files.writeString(
+                    file, Files.readString(file).replace(SeaweedFs.ACCESS_KEY, "rotated"));
+            // The clock of the file system can lag behind the SDK's.
+            Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(60)));
+            // The SDK checks the file about once per second.
+            while (!requests.getLast().contains("Credential=rotated/")) {
+                store.delete("object");
+            }
+        }
     }
 
     @Test

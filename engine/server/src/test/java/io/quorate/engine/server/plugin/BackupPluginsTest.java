@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.spi.backup.BackupStore;
 
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,17 @@ class BackupPluginsTest {
     void unknownSettingsAreRejected() {
         assertRejected("min-free-bytes", "file:///a", Map.of("file", Map.of("min-free", "0")));
         assertRejected("file.KEY=VALUE", "file:///a", Map.of("s3", Map.of("region", "x")));
+    }
+
+    @Test
+    void decoratorWithoutBackupSupportIsRefused(@TempDir Path directory) throws IOException {
+        TestPluginBuilder.storageDecorator().install(directory, "acme");
+        PluginRegistry plugins = PluginRegistry.load(Optional.of(directory));
+        ConfigException e =
+                assertThrows(
+                        ConfigException.class,
+                        () -> BackupPlugins.decorator(plugins, "acme", Map.of()));
+        assertTrue(e.getMessage().contains("does not support backups"), e::toString);
     }
 
     private void assertRejected(
