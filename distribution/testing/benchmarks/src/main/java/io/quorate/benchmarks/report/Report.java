@@ -155,10 +155,14 @@ public final class Report {
         out.append('\n');
         rows.forEach((row, values) -> {
             out.append(String.format(Locale.ROOT, rowFormat, row.name(), row.metric.label));
+            int decimals = row.metric == Metric.RELATIVE_THROUGHPUT ? 3 : 1;
             for (String server : servers) {
                 List<Double> serverValues = values.getOrDefault(server, List.of());
                 out.append(
-                        String.format(Locale.ROOT, "%-36s", formatMedianAndRange(serverValues, 1)));
+                        String.format(
+                                Locale.ROOT,
+                                "%-36s",
+                                formatMedianAndRange(serverValues, decimals)));
             }
             if (servers.size() == 2) out.append(formatMedianAndRange(ratios(values), 2));
             out.append('\n');

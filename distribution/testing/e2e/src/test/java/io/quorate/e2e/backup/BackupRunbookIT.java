@@ -153,14 +153,17 @@ final class BackupRunbookIT {
     }
 
     private void inspectBackupDuringOutage() {
-        for (ServiceHost host : hosts) host.run("mv mnt/backup mnt/detached; touch mnt/backup");
+        // The mount is replaced atomically, or a member could create a directory in its place.
+        for (ServiceHost host : hosts) {
+            host.run("cd mnt; cp -P backup link; touch file; mv -T file backup");
+        }
         try (Client client = connect()) {
             client.kv().put("/outage", "kept");
         }
         first.member().awaitLog("failed to update the backup; will retry");
         String metrics = follow(first, BACKUP, "Backup is lagging");
         assertNotEquals(0, metric(metrics, "quorate_backup_failures_total"));
-        for (ServiceHost host : hosts) host.run("rm mnt/backup; mv mnt/detached mnt/backup");
+        for (ServiceHost host : hosts) host.run("mv -T mnt/link mnt/backup");
         awaitBackedUp();
         assertEquals(1, follow(first, BACKUP, "The backup has a gap").lines().count());
     }
