@@ -52,6 +52,7 @@ final class InterruptedCommandIT {
     private static Path faultLibrary;
     private static Path sourceDataDir;
     private static Path snapshot;
+    private static String backupUrl;
 
     private enum FaultKind {
         KILL,
@@ -83,7 +84,7 @@ final class InterruptedCommandIT {
         boolean run(Fault fault) throws IOException;
     }
 
-    /** Creates a killed member with v2 and v3 keys and auth enabled, and a snapshot of it. */
+    /** Creates a killed member with v2 and v3 keys and auth enabled, and backups of it. */
     @BeforeAll
     static void createSource() {
         Path directory = MEMBERS.newDirectory("faults");
@@ -95,7 +96,10 @@ final class InterruptedCommandIT {
         ReleaseArtifacts.sh(
                 directory, "cc -shared -fPIC -o \"$1\" \"$2\" -ldl", faultLibrary, sourceFile);
         snapshot = directory.resolve("snapshot.db");
-        Member member = MEMBERS.start("source", Binaries.quorate(), "--enable-v2");
+        backupUrl = "file://" + directory.resolve("backups");
+        Member member =
+                MEMBERS.start(
+                        "source", Binaries.quorate(), "--enable-v2", "--backup-url=" + backupUrl);
         String v2SetCommand =
                 "ETCDCTL_API=2 \"$1\" --endpoints=http://$2 --total-timeout=60s set /old v2";
         ReleaseArtifacts.sh(directory, v2SetCommand, Binaries.etcdctl34(), member.endpoint());
@@ -103,6 +107,7 @@ final class InterruptedCommandIT {
         runSuccessfully(etcdctlCommand(member, "user", "add", "root:secret"));
         runSuccessfully(etcdctlCommand(member, "auth", "enable"));
         runSuccessfully(etcdctlCommand(member, ROOT_USER_FLAG, "snapshot", "save", snapshot));
+        Cluster.await(() -> member.metric("quorate_backup_lag_seconds") == 0, member::diagnostics);
         member.kill();
         sourceDataDir = member.dataDir();
     }
@@ -146,6 +151,58 @@ final class InterruptedCommandIT {
                                     walDirFlag));
                 },
                 new Fault(FaultKind.KILL, "write */state/*.table"));
+    }
+
+    @Test
+    void restoreOfAContinuousBackupIsAtomic() throws IOException {
+        runWithFaults(
+                fault -> {
+                    Member target = createMember();
+                    return verifyDataDirectoryCreation(
+                            fault,
+                            target,
+                            etcdutlCommand(
+                                    "backups",
+                                    "restore",
+                                    backupUrl,
+                                    "--data-dir",
+                                    target.dataDir()));
+                },
+                new Fault(FaultKind.KILL, "write */work/*.table*"),
+                new Fault(FaultKind.ENOSPC, "write */work/*.table*"),
+                new Fault(FaultKind.ENOSPC, "write */state/*.table*"));
+    }
+
+    @Test
+    void snapshotFileOfAContinuousBackupIsAtomicAndEtcdAcceptsIt() throws IOException {
+        runWithFaults(
+                fault -> {
+                    Path directory = MEMBERS.newDirectory("export");
+                    Path file = directory.resolve("restored.db");
+                    List<String> export =
+                            etcdutlCommand(
+                                    "backups", "restore", backupUrl, "--snapshot-file", file);
+                    boolean faultInjected = wasFaultInjected(run(export, fault, directory));
+                    if (Files.notExists(file)) {
+                        runSuccessfully(export);
+                        assertEquals(List.of("restored.db"), fileNames(directory));
+                    }
+                    Member etcd = MEMBERS.create("etcd", Binaries.etcd37(), FAST_ELECTION_FLAGS);
+                    runSuccessfully(
+                            command(
+                                    Binaries.etcdutl37(),
+                                    "snapshot",
+                                    "restore",
+                                    file,
+                                    "--data-dir",
+                                    etcd.dataDir()));
+                    etcd.start();
+                    assertContainsSourceData(etcd);
+                    etcd.kill();
+                    return faultInjected;
+                },
+                new Fault(FaultKind.KILL, "write *.incomplete/db"),
+                new Fault(FaultKind.ENOSPC, "write *.incomplete/db"));
     }
 
     @Test
@@ -346,8 +403,11 @@ final class InterruptedCommandIT {
             Fault fault, Member target, List<String> command) throws IOException {
         Exec.Result result = run(command, fault, target.directory());
         if (Files.notExists(target.dataDir()) || fileNames(target.dataDir()).isEmpty()) {
-            // Only a command that could not even create its first directory leaves no trace.
-            assertTrue(result.stderr().contains(INJECTED_MESSAGE + "mkdir"), result::toString);
+            // Only a command that fails before it begins the stores leaves no trace.
+            assertTrue(
+                    result.stderr().contains(INJECTED_MESSAGE + "mkdir")
+                            || result.stderr().contains("/work"),
+                    result::toString);
             runSuccessfully(command);
             target.start();
         } else if (!tryStart(target)) {

@@ -236,7 +236,7 @@ public final class Replay {
         List<String> warnings = problems.toList();
         warnings.addAll(notes);
         alarms.stream()
-                .map(Alarm::type)
+                .map(Alarm::typeName)
                 .distinct()
                 .map(
                         "the restored state has a %s alarm; remove its cause, and run \"etcdctl alarm disarm\""
