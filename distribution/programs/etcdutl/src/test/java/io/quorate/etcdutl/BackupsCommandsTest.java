@@ -470,8 +470,9 @@ class BackupsCommandsTest {
 
     @Test
     void mistypedUrlAndExistingFileAreRejected() throws IOException {
-        for (String command : List.of("list", "verify"))
+        for (String command : List.of("list", "verify")) {
             assertFails(backups(command), "there are no backups in " + url);
+        }
         assertFails(restoreToFile(), "there are no backups");
         assertFalse(Files.exists(root));
         assertFails(run("backups", "list", root.toString()), "must start with a scheme");
@@ -524,8 +525,9 @@ class BackupsCommandsTest {
     private static boolean hasPlaintext(Path tree) {
         try (Stream<Path> files = Files.walk(tree)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                if (Files.readString(file, ISO_8859_1).contains(RecordedLog.VALUE_PREFIX))
+                if (Files.readString(file, ISO_8859_1).contains(RecordedLog.VALUE_PREFIX)) {
                     return true;
+                }
             }
             return false;
         } catch (IOException e) {
@@ -577,8 +579,9 @@ class BackupsCommandsTest {
     }
 
     private static void assertContains(String text, String... parts) {
-        for (String part : parts)
+        for (String part : parts) {
             assertTrue(text.contains(part), () -> "no \"" + part + "\" in " + text);
+        }
     }
 
     private static List<String> names(Path parent) throws IOException {

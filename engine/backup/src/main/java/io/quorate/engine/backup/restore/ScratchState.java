@@ -15,6 +15,9 @@ import java.util.List;
 final class ScratchState implements AutoCloseable {
     private static final int COMPACTION_STEP_RECORDS = 10_000;
 
+    /** A batch of this size is still in the CPU's cache when it is committed. */
+    private static final long BATCH_BYTES = 512 << 10;
+
     /** The approximate size of an entry in the key index. */
     private static final int ENTRY_OVERHEAD_BYTES = 128;
 
@@ -27,10 +30,12 @@ final class ScratchState implements AutoCloseable {
      */
     record Frozen(ReadView view, long revision, List<Alarm> alarms) {}
 
+    private final PipelinedStateStore store;
     private final StateMachine state;
     private long bytesSinceCompaction;
 
-    ScratchState(StateStore store) {
+    ScratchState(StateStore scratch) {
+        this.store = new PipelinedStateStore(scratch);
         this.state = StateMachine.open(store);
     }
 
@@ -44,6 +49,7 @@ final class ScratchState implements AutoCloseable {
 
     void apply(LogEntry entry) {
         LogReplayer.apply(entry, state);
+        if (state.uncommittedHeapBytes() > BATCH_BYTES) state.commit(Durability.LAZY).join();
         bytesSinceCompaction += entry.data().length + ENTRY_OVERHEAD_BYTES;
     }
 
@@ -79,6 +85,8 @@ final class ScratchState implements AutoCloseable {
 
     @Override
     public void close() {
-        state.close();
+        try (store) {
+            state.close();
+        }
     }
 }
