@@ -16,8 +16,13 @@
       <message key="matchxpath.match" value="Name the logger LOG."/>
     </module>
     <module name="MatchXpath">
-      <property name="query" value="//METHOD_CALL/DOT[IDENT[@text='Thread']][IDENT[@text='yield']][not(ancestor::CLASS_DEF/IDENT[matches(@text, '(Test|IT|Contract)$')])]"/>
+      <property name="id" value="threadYield"/>
+      <property name="query" value="//METHOD_CALL/DOT[IDENT[@text='Thread']][IDENT[@text='yield']]"/>
       <message key="matchxpath.match" value="Thread.yield() starves other virtual threads; use FairYield."/>
     </module>
+  </module>
+  <module name="SuppressionSingleFilter">
+    <property name="id" value="threadYield"/>
+    <property name="files" value="src/test/"/>
   </module>
 </module>
