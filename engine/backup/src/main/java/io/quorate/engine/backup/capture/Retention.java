@@ -10,7 +10,9 @@ import io.quorate.engine.backup.catalog.History;
 import io.quorate.spi.backup.BackupStore;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -20,6 +22,9 @@ import java.util.List;
 final class Retention {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
 
+    private static final int STEPS_PER_RETENTION = 4;
+    private static final Duration MIN_STEP_LIMIT = Duration.ofHours(1);
+
     private final BackupStore store;
     private final Catalog catalog;
 
@@ -28,17 +33,48 @@ final class Retention {
         this.catalog = new Catalog(store);
     }
 
-    /** Keeps the last complete snapshot from before the cutoff, and everything after it. */
-    void apply(History history, Instant cutoff) throws IOException {
-        List<Generation> expired =
-                catalog.generations(history).stream()
-                        .takeWhile(generation -> !generation.stamp().time().isAfter(cutoff))
-                        .toList();
+    /** Keeps the last complete snapshot from before the retention period, and all after it. */
+    void apply(History history, BackupPolicy policy, Instant now) throws IOException {
+        List<Generation> expired = expired(catalog.generations(history), policy, now);
         int kept = expired.size() - 1;
         while (kept > 0 && !isComplete(expired.get(kept))) kept--;
         for (int i = 0; i < kept; i++) {
             if (!deleteUnlessNeeded(expired.get(i), expired.get(kept).stamp().index())) return;
         }
+    }
+
+    /**
+     * Returns the generations that started before the retention period, oldest first.
+     *
+     * <p>A clock that jumps ahead must not expire the whole backup, and looks the same as a long
+     * pause. The age of a generation is therefore the sum of the steps between the later ones, each
+     * of which counts only up to a limit. The steps to and from a wrong time cancel out.
+     */
+    static List<Generation> expired(
+            List<Generation> generations, BackupPolicy policy, Instant now) {
+        Duration maxStep =
+                Collections.max(
+                        List.of(
+                                MIN_STEP_LIMIT,
+                                policy.snapshotInterval().multipliedBy(2),
+                                policy.retention().dividedBy(STEPS_PER_RETENTION)));
+        Instant cutoff = now.minus(policy.retention());
+        Duration age = Duration.ZERO;
+        Instant later = now;
+        for (int i = generations.size() - 1; i >= 0; i--) {
+            Instant time = generations.get(i).stamp().time();
+            age = age.plus(clamp(Duration.between(time, later), maxStep));
+            if (age.compareTo(policy.retention()) >= 0 && !time.isAfter(cutoff)) {
+                return generations.subList(0, i + 1);
+            }
+            later = time;
+        }
+        return List.of();
+    }
+
+    private static Duration clamp(Duration step, Duration limit) {
+        if (step.abs().compareTo(limit) <= 0) return step;
+        return step.isNegative() ? limit.negated() : limit;
     }
 
     private boolean isComplete(Generation generation) throws IOException {

@@ -446,8 +446,8 @@ final class Uploader {
                 && !retentionJob.isBusy()
                 && !stopping) {
             sinceRetention.restart();
-            Instant cutoff = environment.wallClock().instant().minus(policy.retention());
-            retentionJob.start(() -> new Retention(store).apply(head.history(), cutoff));
+            Instant now = environment.wallClock().instant();
+            retentionJob.start(() -> new Retention(store).apply(head.history(), policy, now));
         }
     }
 }
