@@ -14,9 +14,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.cli.terminal.Terminal;
+import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.Generation.Origin;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.ManifestName;
+import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupWriter;
 import io.quorate.engine.backup.restore.RestoreTarget;
 import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
@@ -364,6 +367,36 @@ class BackupsCommandsTest {
             assertFails(restoreToFile(), "choose one with --history");
             DurableFiles.deleteTree(root.resolve(other.history().path()));
         }
+    }
+
+    @Test
+    void emptyClusterDoesNotSucceedOneThatNeverWroteAV3Key() throws IOException {
+        var writer = new BackupWriter(store, Optional.empty());
+        var stamp = new Stamp(500, 1, time(0), 0, new WriterId(1, 1));
+        writer.writeStart(new Generation(backup.history(), stamp, Origin.FIRST));
+        history(0xb, 7, 1, Optional.empty()).snapshot(1, Origin.FIRST);
+        assertFails(restoreToFile(), "choose one with --history");
+    }
+
+    @Test
+    void plaintextHistoryDoesNotSucceedAnEncryptedOne() throws IOException {
+        var settings = Map.of("encryption", Map.of("key-file", keyFile(1)));
+        history(0xa, 7, 0, Optional.of(BackupPlugins.decorator(PLUGINS, "encryption", settings)))
+                .snapshot(2, Origin.FIRST);
+        history(0xb, 7, 21, Optional.empty()).snapshot(21, Origin.FIRST);
+        assertFails(restoreToFile(), "choose one with --history");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, -86400", "5, 86400"})
+    void snapshotWithAWrongTimeDoesNotMisleadARestoreToATime(int index, int clockError)
+            throws IOException {
+        Layout.upload(backup);
+        backup.snapshot(index, Origin.CONTINUATION, time(index).plusSeconds(clockError));
+        assertRestores(10, "--to-time=" + time(10));
+        assertRestores(25, "--to-time=" + time(25));
+        String ambiguous = "--to-time=" + time(clockError < 0 ? 10 : 25);
+        assertContains(succeed(restoreToFile(ambiguous)).err(), "the target time is ambiguous");
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.quorate.engine.backup.format.TimeMark;
 import io.quorate.spi.storage.LogPosition;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
@@ -37,7 +38,13 @@ record TestBackup(BackupWriter writer, History history, RecordedLog log, long wr
     }
 
     ManifestName snapshot(int index, Origin origin) throws IOException {
-        var generation = new Generation(history, stamp(index), origin);
+        return snapshot(index, origin, RecordedLog.time(index));
+    }
+
+    /** Uploads a snapshot as a member whose clock shows a certain time. */
+    ManifestName snapshot(int index, Origin origin, Instant time) throws IOException {
+        var stamp = new Stamp(index, log.at(index).revision(), time, 0, stamp(index).writer());
+        var generation = new Generation(history, stamp, origin);
         writer.writeStart(generation);
         byte[] stream = log.at(index).stream();
         long storedBytes = 0;

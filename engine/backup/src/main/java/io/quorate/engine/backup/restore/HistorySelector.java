@@ -1,6 +1,7 @@
 package io.quorate.engine.backup.restore;
 
 import io.quorate.engine.backup.catalog.History;
+import io.quorate.engine.backup.catalog.Stamp;
 
 import java.util.List;
 import java.util.Optional;
@@ -11,6 +12,8 @@ import java.util.stream.Collectors;
  * history may be that of an empty cluster that was started with the same flags.
  */
 public final class HistorySelector {
+    private static final long INITIAL_REVISION = 1;
+
     private HistorySelector() {}
 
     /**
@@ -43,12 +46,25 @@ public final class HistorySelector {
         return succeedsAll ? Optional.of(newest) : Optional.empty();
     }
 
-    /** Returns whether a history started after another had ended, and with no less data. */
+    /**
+     * Returns whether a history started after another had ended, and with no less data. A plaintext
+     * history never replaces an encrypted one, because it can be written without the key.
+     */
     private static boolean succeeds(HistoryIndex newer, HistoryIndex older) {
         History history = newer.history();
         return history.clusterId() == older.history().clusterId()
                 && history.created().isAfter(older.last().time())
-                && newer.first().revision() >= older.last().revision();
+                && (history.encrypted() || !older.history().encrypted())
+                && hasNoLessData(newer.first(), older.last());
+    }
+
+    /**
+     * A restore keeps the revision, but not the log index. The initial revision proves nothing: a
+     * cluster with only v2 keys, users or leases shares it with an empty one.
+     */
+    private static boolean hasNoLessData(Stamp newer, Stamp older) {
+        return newer.revision() >= older.revision()
+                && (newer.revision() > INITIAL_REVISION || newer.index() >= older.index());
     }
 
     private static Optional<HistoryIndex> onlyOneWith(

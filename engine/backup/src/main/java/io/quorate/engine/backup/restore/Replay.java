@@ -17,6 +17,7 @@ import io.quorate.spi.storage.StateStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -130,8 +131,7 @@ public final class Replay {
     }
 
     private Base loadSnapshot(StateStore scratch) throws IOException {
-        for (Snapshot snapshot : index.snapshots().reversed()) {
-            if (target.valueOf(snapshot.stamp()) > target.value()) continue;
+        for (Snapshot snapshot : snapshotsBeforeTarget()) {
             if (snapshot.manifest().isEmpty()) {
                 problems.add(SnapshotLoader.describeIncomplete(snapshot.generation()));
                 continue;
@@ -152,6 +152,34 @@ public final class Replay {
                 String.join("; ", problems.toList()),
                 "no revision up to the target is restorable"
                         + describeNextSnapshot().map(advice -> "; " + advice).orElse(""));
+    }
+
+    /** Returns the closest first. If a clock was wrong, that is not the order of the log. */
+    private List<Snapshot> snapshotsBeforeTarget() {
+        return index.snapshots().reversed().stream()
+                .filter(snapshot -> !isAfterTarget(snapshot))
+                .sorted(
+                        Comparator.comparingLong(
+                                        (Snapshot snapshot) -> target.valueOf(snapshot.stamp()))
+                                .reversed())
+                .toList();
+    }
+
+    private boolean isAfterTarget(Snapshot snapshot) {
+        return target.valueOf(snapshot.stamp()) > target.value();
+    }
+
+    /** Returns a warning if the history passed the target time more than once. */
+    private Optional<String> describeClockJump() {
+        if (!(target instanceof RestoreTarget.Time)) return Optional.empty();
+        return index.snapshots().stream()
+                .dropWhile(snapshot -> !isAfterTarget(snapshot))
+                .filter(snapshot -> !isAfterTarget(snapshot))
+                .map(Snapshot::stamp)
+                .findFirst()
+                .map(stamp ->
+                        "a member's clock went back to %s at revision %d, so the target time is ambiguous; check the restored data, or use --to-revision"
+                                .formatted(stamp.time(), stamp.revision()));
     }
 
     private Frozen replay(LogChain chain, ScratchState state) throws IOException {
@@ -235,6 +263,7 @@ public final class Replay {
     private List<String> warnings(List<Alarm> alarms) {
         List<String> warnings = problems.toList();
         warnings.addAll(notes);
+        describeClockJump().ifPresent(warnings::add);
         alarms.stream()
                 .map(Alarm::typeName)
                 .distinct()
