@@ -43,19 +43,28 @@ final class FileBackupStore implements BackupStore {
     /** The JDK copies each transfer through a direct buffer, which the thread then keeps. */
     private static final int MAX_TRANSFER_BYTES = 256 << 10;
 
+    /** A listing is held in memory, and the location may have any number of foreign files. */
+    private static final long MAX_CHILDREN = Runtime.getRuntime().maxMemory() >> 11;
+
     private static final int MAX_RENAME_ATTEMPTS = 100;
 
     private final Path root;
     private final Path temporaryDirectory;
     private final long minFreeBytes;
     private final InstantSource clock;
+    private final long maxChildren;
     private volatile Instant nextCleanup = Instant.MIN;
 
     FileBackupStore(Path root, long minFreeBytes, InstantSource clock) {
+        this(root, minFreeBytes, clock, MAX_CHILDREN);
+    }
+
+    FileBackupStore(Path root, long minFreeBytes, InstantSource clock, long maxChildren) {
         this.root = root;
         this.temporaryDirectory = root.resolve(TEMPORARY_DIRECTORY);
         this.minFreeBytes = minFreeBytes;
         this.clock = clock;
+        this.maxChildren = maxChildren;
     }
 
     @Override
@@ -202,10 +211,17 @@ final class FileBackupStore implements BackupStore {
     }
 
     /** Returns the entries of a directory; none if it does not exist. */
-    private static List<Path> children(Path directory) throws IOException {
+    private List<Path> children(Path directory) throws IOException {
         List<Path> children = new ArrayList<>();
         try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
-            stream.forEach(children::add);
+            for (Path child : stream) {
+                if (children.size() == maxChildren) {
+                    throw new IOException(
+                            "it has more than %d entries, which need too much memory to list; give the backup a location of its own, or raise the memory limit"
+                                    .formatted(maxChildren));
+                }
+                children.add(child);
+            }
         } catch (NoSuchFileException e) {
             return List.of();
         } catch (DirectoryIteratorException e) {

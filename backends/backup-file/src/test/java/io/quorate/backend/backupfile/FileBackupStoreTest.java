@@ -60,6 +60,17 @@ class FileBackupStoreTest extends BackupStoreContract {
     }
 
     @Test
+    void directoryWithTooManyEntriesIsNotListed() throws IOException {
+        var store = new FileBackupStore(directory, 0, InstantSource.system(), 2);
+        store.put("d/a", CONTENT);
+        store.put("d/b", CONTENT);
+        assertEquals(2, store.list("d").objects().size());
+        Files.createFile(directory.resolve("d/foreign file"));
+        Exception e = assertThrows(IOException.class, () -> store.list("d"));
+        assertTrue(e.getMessage().contains("more than 2 entries"), e::toString);
+    }
+
+    @Test
     void onlyOwnerCanAccessNewFilesAndDirectories() throws Exception {
         Path root = directory.resolve("root");
         open(root.toUri()).put("d/object", CONTENT);

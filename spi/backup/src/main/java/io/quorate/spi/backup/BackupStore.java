@@ -45,6 +45,7 @@ public interface BackupStore extends AutoCloseable {
      *
      * @param directory a name without a trailing slash, or the empty string for the root
      * @return an empty listing if the directory does not exist
+     * @throws IOException also if the listing would take a large part of the heap
      */
     Listing list(String directory) throws IOException;
 

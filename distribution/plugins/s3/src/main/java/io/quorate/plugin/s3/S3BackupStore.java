@@ -39,9 +39,13 @@ import javax.net.ssl.SSLHandshakeException;
  * not depend on the order of listings. Compatible services differ in all the rest.
  */
 final class S3BackupStore implements BackupStore {
+    /** A listing is held in memory, and the location may have any number of foreign keys. */
+    static final long MAX_CHILDREN = Runtime.getRuntime().maxMemory() >> 11;
+
     private final String bucket;
     private final String prefix;
     private final S3ClientFactory clients;
+    private final long maxChildren;
     private final AtomicReference<@Nullable S3Client> client = new AtomicReference<>();
     private volatile boolean closed;
 
@@ -53,11 +57,13 @@ final class S3BackupStore implements BackupStore {
      * Creates a store, which creates its client on first use.
      *
      * @param prefix the start of all keys; empty, or ending with a slash
+     * @param maxChildren the limit on the entries of a listing
      */
-    S3BackupStore(String bucket, String prefix, S3ClientFactory clients) {
+    S3BackupStore(String bucket, String prefix, S3ClientFactory clients, long maxChildren) {
         this.bucket = bucket;
         this.prefix = prefix;
         this.clients = clients;
+        this.maxChildren = maxChildren;
     }
 
     @Override
@@ -129,8 +135,16 @@ final class S3BackupStore implements BackupStore {
         List<String> directories = new ArrayList<>();
         Set<String> tokens = new HashSet<>();
         var request = ListObjectsV2Request.builder().bucket(bucket).prefix(start).delimiter("/");
+        long children = 0;
         while (true) {
             ListObjectsV2Response page = s3.listObjectsV2(request.build());
+            // An empty page counts too, so that every listing ends.
+            children += Math.max(1, page.contents().size() + page.commonPrefixes().size());
+            if (children > maxChildren) {
+                throw new IOException(
+                        "it has more than %d entries, which need too much memory to list; give the backup a location of its own, or raise the memory limit"
+                                .formatted(maxChildren));
+            }
             for (S3Object object : page.contents()) {
                 child(start, object.key())
                         .ifPresent(name -> objects.add(new Listing.Entry(name, object.size())));

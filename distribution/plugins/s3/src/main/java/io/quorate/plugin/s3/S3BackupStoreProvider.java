@@ -45,6 +45,10 @@ public final class S3BackupStoreProvider implements BackupStoreProvider {
             }
             if (!segment.isEmpty()) prefix.append(segment).append('/');
         }
-        return new S3BackupStore(bucket, prefix.toString(), new S3ClientFactory(settings));
+        return new S3BackupStore(
+                bucket,
+                prefix.toString(),
+                new S3ClientFactory(settings),
+                S3BackupStore.MAX_CHILDREN);
     }
 }

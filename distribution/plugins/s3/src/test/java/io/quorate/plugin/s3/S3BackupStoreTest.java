@@ -187,6 +187,23 @@ class S3BackupStoreTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "<Contents><Key>a</Key><Size>1</Size></Contents>"})
+    void listingWithTooManyEntriesFails(String entries) {
+        String page =
+                TRUNCATED
+                        + "%s<NextContinuationToken>%d</NextContinuationToken></ListBucketResult>";
+        serve(
+                response(200, page.formatted(entries, 1)),
+                response(200, page.formatted(entries, 2)),
+                response(200, page.formatted(entries, 3)));
+        var clients = new S3ClientFactory(new Settings("s3", settings));
+        try (var store = new S3BackupStore("bucket", "", clients, 2)) {
+            Exception e = assertThrows(IOException.class, () -> store.list(""));
+            assertTrue(e.getMessage().contains("more than 2 entries"), e::toString);
+        }
+    }
+
     @Test
     void closeAbortsCallInProgress() throws Exception {
         settings.put("timeout", "1h");
