@@ -12,6 +12,11 @@
   <name>Quorate engine/backup</name>
   <description>Continuous backup: the object format, the uploader and point-in-time restore.</description>
 
+  <properties>
+    <!-- The simulation silences System.Logger. -->
+    <test.jvm.args>--add-modules java.logging --add-reads io.quorate.engine.backup=java.logging</test.jvm.args>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

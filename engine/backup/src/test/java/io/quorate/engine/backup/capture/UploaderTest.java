@@ -1,0 +1,249 @@
+package io.quorate.engine.backup.capture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+
+import io.quorate.engine.backup.catalog.Generation;
+import io.quorate.engine.backup.catalog.History;
+import io.quorate.engine.backup.catalog.SegmentName;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+
+class UploaderTest {
+    private final Simulation simulation = new Simulation(1);
+    private final SimulatedCluster cluster = simulation.addCluster(3);
+
+    private void load(Duration duration) {
+        cluster.writeProbability = 1;
+        simulation.run(duration);
+        cluster.writeProbability = 0;
+    }
+
+    private BackupChecker settle() {
+        simulation.runUntil(() -> simulation.clusters.stream().allMatch(SimulatedCluster::hasNoLag), ofSeconds(30));
+        BackupChecker backup = simulation.check();
+        simulation.clusters.forEach(each -> assertTrue(backup.canRestore(each.state())));
+        return backup;
+    }
+
+    @Test
+    void onlyTheLeaderUploadsAndEachEntryOnce() {
+        load(ofSeconds(100));
+        BackupChecker backup = settle();
+        assertEquals(List.of(1L), cluster.uploaders());
+        assertEquals(4, backup.generations.size());
+        long next = backup.generations.getFirst().stamp().index() + 1;
+        for (SegmentName segment : backup.segments) {
+            assertEquals(next, segment.firstIndex());
+            next = segment.lastIndex() + 1;
+        }
+    }
+
+    @Test
+    void writesAreRestorableWithinASecondAcrossLeaderKills() {
+        settle();
+        for (int round = 1; round <= 30; round++) {
+            if (round % 5 == 0) {
+                cluster.member(cluster.leader).kill();
+                cluster.elect(cluster.member(cluster.leader % 3 + 1));
+            }
+            var state = cluster.state();
+            load(ofSeconds(1));
+            assertTrue(simulation.check().canRestore(state), "round " + round);
+        }
+        assertEquals(1, settle().histories.size());
+    }
+
+    @Test
+    void idleClusterTakesNoSnapshots() {
+        settle();
+        simulation.run(ofMinutes(1));
+        Set<String> names = Set.copyOf(simulation.store.objects.keySet());
+        simulation.run(ofMinutes(5));
+        assertEquals(names, simulation.store.objects.keySet());
+    }
+
+    @Test
+    void logDirectoriesStayShort() {
+        simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        load(ofSeconds(150));
+        assertEquals(3, settle().segments.stream().map(SegmentName::directory).distinct().count());
+    }
+
+    @Test
+    void restartOfAllMembersDuringAnOutageContinuesTheHistory() {
+        settle();
+        Instant start = simulation.now();
+        simulation.outage = true;
+        load(ofSeconds(20));
+        assertTrue(cluster.member(2).metric("lag_seconds") > 19);
+        cluster.members.forEach(SimulatedMember::kill);
+        load(ofSeconds(20));
+        simulation.outage = false;
+        BackupChecker backup = settle();
+        assertEquals(1, backup.histories.size());
+        backup.assertRestorableSince(cluster, start);
+    }
+
+    @Test
+    void outageBeyondTheLogLimitLeavesOneCountedGap() {
+        cluster.members.forEach(member -> member.maxLogEntries = 100);
+        settle();
+        simulation.outage = true;
+        load(ofSeconds(30));
+        simulation.outage = false;
+        BackupChecker backup = settle();
+        assertEquals(1, backup.histories.size());
+        assertEquals(1, backup.gaps());
+        assertEquals(1, cluster.member(1).metric("gaps_total"));
+    }
+
+    @Test
+    void followerFillsInForALeaderWithoutTheEntries() {
+        settle();
+        Instant start = simulation.now();
+        simulation.outage = true;
+        load(ofSeconds(30));
+        cluster.member(1).installSnapshot();
+        simulation.outage = false;
+        BackupChecker backup = settle();
+        assertEquals(0, backup.gaps());
+        backup.assertRestorableSince(cluster, start);
+    }
+
+    @Test
+    void followerTakesOverAndStepsBack() {
+        settle();
+        cluster.member(1).rejectsPuts = true;
+        load(ofSeconds(15));
+        assertEquals(1, cluster.uploaders().size());
+        assertFalse(cluster.member(1).isUploading());
+        cluster.member(1).rejectsPuts = false;
+        load(ofSeconds(10));
+        assertEquals(List.of(1L), cluster.uploaders());
+    }
+
+    @Test
+    void leaderWithoutBackupIsReplacedByAFollower() {
+        cluster.member(1).hasBackup = false;
+        load(ofSeconds(20));
+        settle();
+        assertEquals(1, cluster.uploaders().size());
+    }
+
+    @Test
+    void eachMemberFillsItsOwnStoreIfItIsNotShared() {
+        cluster.members.forEach(member -> member.store = new MapStore());
+        load(ofSeconds(20));
+        simulation.run(ofSeconds(1));
+        for (SimulatedMember member : cluster.members) {
+            assertTrue(new BackupChecker(simulation, member.store).canRestore(cluster.state()));
+        }
+    }
+
+    @Test
+    void gracefulStopOfAFollowerUploadsTheTail() {
+        settle();
+        cluster.member(1).down = true;
+        cluster.write();
+        cluster.member(2).catchUp();
+        cluster.member(2).stopGracefully();
+        assertTrue(simulation.check().canRestore(cluster.state()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 50, 100})
+    void rolledBackClusterStartsANewHistory(long index) {
+        load(ofSeconds(12));
+        settle();
+        Set<String> before = Set.copyOf(simulation.store.objects.keySet());
+        simulation.clusters.remove(cluster);
+        SimulatedCluster copy = cluster.copyAt(index);
+        // It overtakes the old history before it can list it.
+        simulation.outage = index == 50;
+        copy.writeProbability = 1;
+        simulation.run(ofSeconds(20));
+        copy.writeProbability = 0;
+        simulation.outage = false;
+        BackupChecker backup = settle();
+        assertEquals(2, backup.histories.size());
+        assertEquals(before, simulation.store.objects.headMap(backup.histories.getLast().path()).keySet());
+    }
+
+    @Test
+    void cloneOfABusyClusterGetsItsOwnHistory() {
+        load(ofSeconds(5));
+        SimulatedCluster clone = cluster.copyAt(cluster.lastIndex());
+        simulation.clusters.remove(clone);
+        load(ofSeconds(2));
+        simulation.add(clone);
+        load(ofSeconds(30));
+        assertEquals(2, settle().histories.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/manifest-", "/snapshot/000000000000001"})
+    void lostSnapshotIsReplaced(String namePart) {
+        simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        load(ofSeconds(5));
+        settle();
+        assertTrue(simulation.store.objects.keySet().removeIf(name -> name.contains(namePart)));
+        load(ofSeconds(12));
+        assertTrue(simulation.check().canRestore(cluster.state(cluster.lastIndex() - 10)));
+    }
+
+    @Test
+    void lagGrowsFromTheStartWithoutASnapshot() {
+        cluster.members.forEach(member -> member.rejectsPuts = true);
+        simulation.run(ofSeconds(60));
+        assertEquals(60, cluster.member(3).metric("lag_seconds"), 1);
+        assertEquals(0, simulation.openSnapshots);
+    }
+
+    @Test
+    void unencryptedLeaderLeavesAnEncryptedHistoryToTheOthers() {
+        cluster.members.forEach(member -> member.encrypted = true);
+        settle();
+        cluster.member(1).encrypted = false;
+        cluster.member(1).kill();
+        load(ofMinutes(3));
+        assertEquals(List.of(true), settle().histories.stream().map(History::encrypted).toList());
+    }
+
+    @Test
+    void enablingEncryptionOnOneMemberEndsThePlaintextHistory() {
+        settle();
+        cluster.member(3).encrypted = true;
+        cluster.member(3).kill();
+        load(ofSeconds(30));
+        assertEquals(List.of(false, true), settle().histories.stream().map(History::encrypted).toList());
+        assertEquals(List.of(3L), cluster.uploaders());
+    }
+
+    @Test
+    void retentionKeepsTheWindowAndTheNewestSnapshotAndOtherHistories() {
+        simulation.policy = new BackupPolicy(ofSeconds(30), ofMinutes(2));
+        SimulatedCluster other = simulation.clusters.removeFirst().copyAt(0);
+        settle();
+        simulation.clusters.set(0, cluster);
+        load(ofMinutes(6));
+        BackupChecker backup = settle();
+        backup.assertRestorableSince(cluster, simulation.now().minus(ofMinutes(2)));
+        assertFalse(backup.canRestore(cluster.state(cluster.lastIndex() - 1900)));
+        simulation.run(ofMinutes(5));
+        backup = settle();
+        assertEquals(backup.histories, backup.generations.stream().map(Generation::history).toList());
+        assertTrue(backup.canRestore(other.state()));
+    }
+}

@@ -1,0 +1,106 @@
+package io.quorate.engine.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.engine.backup.capture.BackupPolicy;
+import io.quorate.engine.backup.catalog.Catalog;
+import io.quorate.engine.backup.catalog.Generation;
+import io.quorate.engine.backup.catalog.ManifestName;
+import io.quorate.engine.backup.format.BackupReader;
+import io.quorate.engine.backup.format.LogPoint;
+import io.quorate.engine.backup.format.Segment;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.server.config.BackupConfig;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.spi.backup.BackupStore;
+import io.quorate.engine.server.plugin.BackupPlugins;
+import io.quorate.engine.server.plugin.PluginRegistry;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Runs the uploader in a real member. Its decisions are tested by simulation in its module. */
+class ContinuousBackupIT extends ClusterTestBase {
+    /** Compacts the log after every 20 entries, and keeps none for followers. */
+    private static final ServerConfig.Raft EAGER_COMPACTION =
+            new ServerConfig.Raft(1, 0, Duration.ofMillis(50), Duration.ofMillis(500), true, true);
+
+    @Test
+    void logIsRetainedThroughAnOutageAndARestartAndTheTailIsUploadedOnStop() throws Exception {
+        reservePeerUrl("a");
+        Path backups = directory.resolve("backups");
+        EtcdServer server = startWithBackup(backups);
+        put(server, "key", "first");
+        awaitBackup(server);
+
+        // A file in place of the directory makes every request fail.
+        Path moved = Files.move(backups, directory.resolve("moved"));
+        Files.createFile(backups);
+        for (int i = 0; i < 3 * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR; i++) put(server, "key", "v" + i);
+        EtcdServer failing = server;
+        await(() -> metric(failing, "failures_total") > 0 && metric(failing, "lag_seconds") > 0);
+        server.close();
+        Files.delete(backups);
+        Files.move(moved, backups);
+
+        server = startWithBackup(backups);
+        awaitBackup(server);
+        put(server, "key", "last");
+        long lastIndex = server.node().appliedIndex();
+        server.close();
+        assertEquals(lastIndex, followLog(backups).index());
+    }
+
+    private EtcdServer startWithBackup(Path backups) throws Exception {
+        ServerConfig base = config("a", "a", false, ServerConfig.Cluster.DEFAULT);
+        var policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        var backup =
+                new BackupConfig("file://" + backups, Map.of("file", Map.of("min-free-bytes", "0")), policy, NodeConfig.DEFAULT_MAX_LOG_BYTES);
+        EtcdServer server =
+                start(new ServerConfig(base.name(), base.dataDir(), base.walDir(), base.addresses(), base.bootstrap(), EAGER_COMPACTION, base.limits(), base.maintenance(), base.storage(), base.cluster(), base.http(), base.security(), base.auth(), base.hostOptions(), base.policies(), Optional.of(backup), base.features()));
+        server.ready().get(60, TimeUnit.SECONDS);
+        return server;
+    }
+
+    private static void awaitBackup(EtcdServer server) throws Exception {
+        await(() -> metric(server, "last_revision") == server.node().state().revision() && metric(server, "lag_seconds") == 0);
+    }
+
+    private static double metric(EtcdServer server, String suffix) throws IOException {
+        String prefix = "quorate_backup_" + suffix + " ";
+        return httpGet(server.clientUrls().getFirst(), "/metrics")
+                .lines()
+                .filter(line -> line.startsWith(prefix))
+                .mapToDouble(line -> Double.parseDouble(line.substring(prefix.length())))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Asserts that there is one snapshot with an unbroken log, and returns its end. */
+    private static LogPoint followLog(Path backups) throws IOException {
+        try (BackupStore store = BackupPlugins.openStore(PluginRegistry.load(Optional.empty()), "file://" + backups, Map.of())) {
+            var catalog = new Catalog(store);
+            var reader = new BackupReader(store, Optional.empty());
+            assertEquals(1, catalog.histories().size());
+            List<Generation> generations = catalog.generations(catalog.histories().getFirst());
+            assertEquals(1, generations.size());
+            ManifestName manifest = catalog.contents(generations.getFirst()).manifest().orElseThrow();
+            LogPoint point = reader.readManifest(manifest).point();
+            for (Catalog.ListedSegment listed : catalog.segments(generations.getFirst())) {
+                Segment segment = reader.readSegment(listed.name());
+                assertTrue(segment.continues(point));
+                point = segment.end();
+            }
+            return point;
+        }
+    }
+}
