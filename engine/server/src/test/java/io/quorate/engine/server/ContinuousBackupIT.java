@@ -13,9 +13,9 @@ import io.quorate.engine.backup.format.Segment;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.server.config.BackupConfig;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.spi.backup.BackupStore;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.spi.backup.BackupStore;
 
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +45,9 @@ class ContinuousBackupIT extends ClusterTestBase {
         // A file in place of the directory makes every request fail.
         Path moved = Files.move(backups, directory.resolve("moved"));
         Files.createFile(backups);
-        for (int i = 0; i < 3 * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR; i++) put(server, "key", "v" + i);
+        for (int i = 0; i < 3 * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR; i++) {
+            put(server, "key", "v" + i);
+        }
         EtcdServer failing = server;
         await(() -> metric(failing, "failures_total") > 0 && metric(failing, "lag_seconds") > 0);
         server.close();
@@ -64,15 +66,39 @@ class ContinuousBackupIT extends ClusterTestBase {
         ServerConfig base = config("a", "a", false, ServerConfig.Cluster.DEFAULT);
         var policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
         var backup =
-                new BackupConfig("file://" + backups, Map.of("file", Map.of("min-free-bytes", "0")), policy, NodeConfig.DEFAULT_MAX_LOG_BYTES);
+                new BackupConfig(
+                        "file://" + backups,
+                        Map.of("file", Map.of("min-free-bytes", "0")),
+                        policy,
+                        NodeConfig.DEFAULT_MAX_LOG_BYTES);
         EtcdServer server =
-                start(new ServerConfig(base.name(), base.dataDir(), base.walDir(), base.addresses(), base.bootstrap(), EAGER_COMPACTION, base.limits(), base.maintenance(), base.storage(), base.cluster(), base.http(), base.security(), base.auth(), base.hostOptions(), base.policies(), Optional.of(backup), base.features()));
+                start(
+                        new ServerConfig(
+                                base.name(),
+                                base.dataDir(),
+                                base.walDir(),
+                                base.addresses(),
+                                base.bootstrap(),
+                                EAGER_COMPACTION,
+                                base.limits(),
+                                base.maintenance(),
+                                base.storage(),
+                                base.cluster(),
+                                base.http(),
+                                base.security(),
+                                base.auth(),
+                                base.hostOptions(),
+                                base.policies(),
+                                Optional.of(backup),
+                                base.features()));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }
 
     private static void awaitBackup(EtcdServer server) throws Exception {
-        await(() -> metric(server, "last_revision") == server.node().state().revision() && metric(server, "lag_seconds") == 0);
+        await(() ->
+                metric(server, "last_revision") == server.node().state().revision()
+                        && metric(server, "lag_seconds") == 0);
     }
 
     private static double metric(EtcdServer server, String suffix) throws IOException {
@@ -87,13 +113,16 @@ class ContinuousBackupIT extends ClusterTestBase {
 
     /** Asserts that there is one snapshot with an unbroken log, and returns its end. */
     private static LogPoint followLog(Path backups) throws IOException {
-        try (BackupStore store = BackupPlugins.openStore(PluginRegistry.load(Optional.empty()), "file://" + backups, Map.of())) {
+        try (BackupStore store =
+                BackupPlugins.openStore(
+                        PluginRegistry.load(Optional.empty()), "file://" + backups, Map.of())) {
             var catalog = new Catalog(store);
             var reader = new BackupReader(store, Optional.empty());
             assertEquals(1, catalog.histories().size());
             List<Generation> generations = catalog.generations(catalog.histories().getFirst());
             assertEquals(1, generations.size());
-            ManifestName manifest = catalog.contents(generations.getFirst()).manifest().orElseThrow();
+            ManifestName manifest =
+                    catalog.contents(generations.getFirst()).manifest().orElseThrow();
             LogPoint point = reader.readManifest(manifest).point();
             for (Catalog.ListedSegment listed : catalog.segments(generations.getFirst())) {
                 Segment segment = reader.readSegment(listed.name());

@@ -2,7 +2,10 @@ package io.quorate.engine.backup.capture;
 
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.Stamp;
+
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +28,7 @@ final class BackupStatus {
     /** Since when the end of the log cannot be restored for lack of a snapshot. */
     private volatile Optional<Instant> withoutSnapshotSince;
 
+    private @Nullable History history;
     private volatile long storedIndex;
     private volatile long restorableRevision;
     private volatile Instant snapshotTime = Instant.EPOCH;
@@ -59,19 +63,18 @@ final class BackupStatus {
 
     void update(Match match) {
         switch (match) {
-            case Match.None _ -> {
-                restorableRevision = 0;
-                snapshotTime = Instant.EPOCH;
-                onNoSnapshot();
-            }
+            case Match.None _ -> onNoHistory();
             case Match.Verified(Head head, Anchor anchor) -> onStored(head, anchor);
             case Match.Encrypted(Head head, Anchor anchor) -> onStored(head, anchor);
             case Match.Trusted(Head head) -> onStored(head, Anchor.UNKNOWN);
-            case Match.Unverified(Head head) -> {
+            case Match.Unverified unverified -> {
                 // Most likely this member is just behind. It reports no lag for what it has, but
                 // keeps the entries and their times until it is sure.
+                Head head = unverified.head();
                 long applied = times.appliedIndex();
-                if (head.index() >= applied) report(head, applied, times.revisionAt(applied));
+                if (unverified.covers(applied)) report(head, applied, times.revisionAt(applied));
+                else if (!head.history().equals(history)) onNoHistory();
+                else if (head.snapshot().isEmpty()) onNoSnapshot();
             }
         }
     }
@@ -92,7 +95,14 @@ final class BackupStatus {
         } else {
             onNoSnapshot();
         }
+        history = head.history();
         storedIndex = index;
+    }
+
+    private void onNoHistory() {
+        restorableRevision = 0;
+        snapshotTime = Instant.EPOCH;
+        onNoSnapshot();
     }
 
     private void onNoSnapshot() {

@@ -98,7 +98,7 @@ final class HistoryMatcher {
     private boolean isConclusive(Match match) {
         return switch (match) {
             case Match.None _ -> false;
-            case Match.Unverified(Head head) -> head.index() > appliedIndex.getAsLong();
+            case Match.Unverified(Head head, var _) -> head.index() > appliedIndex.getAsLong();
             case Match.Found _ -> true;
         };
     }
@@ -109,7 +109,7 @@ final class HistoryMatcher {
         Stamp end = head.end();
         if (end.index() > appliedIndex.getAsLong()) {
             // The listing came first, so all entries in it were committed before this barrier.
-            if (!source.catchUp()) return new Match.Unverified(head);
+            if (!source.catchUp()) return new Match.Unverified(head, Anchor.UNKNOWN);
             if (end.index() > appliedIndex.getAsLong()) return reject(history, end);
         }
         Anchor anchor = Anchor.find(source, end.index());
@@ -121,12 +121,14 @@ final class HistoryMatcher {
         }
         boolean verified = isComparable(anchor, end) || end.writer().equals(self);
         if (history.encrypted() != encrypts) {
-            return verified ? new Match.Encrypted(head, anchor) : new Match.Unverified(head);
+            return verified
+                    ? new Match.Encrypted(head, anchor)
+                    : new Match.Unverified(head, anchor);
         }
         if (verified) return new Match.Verified(head, anchor);
         return peers.containsValue(end.writer())
                 ? new Match.Trusted(head)
-                : new Match.Unverified(head);
+                : new Match.Unverified(head, anchor);
     }
 
     private static boolean isComparable(Anchor anchor, Stamp stamp) {

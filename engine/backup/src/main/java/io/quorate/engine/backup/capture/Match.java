@@ -11,6 +11,11 @@ sealed interface Match {
     /** There is such a history. */
     sealed interface Found extends Match {
         Head head();
+
+        /** Returns whether the history leaves nothing to upload for an applied index. */
+        default boolean covers(long appliedIndex) {
+            return head().index() >= appliedIndex;
+        }
     }
 
     /**
@@ -35,8 +40,20 @@ sealed interface Match {
     record Encrypted(Head head, Anchor anchor) implements Found {}
 
     /**
-     * The history may or may not be this cluster's, because this member does not have its last
-     * entry, either yet or any more. The member must not write to it.
+     * The history may or may not be this cluster's, because this member or the writer lacks its
+     * last request. The member must not write to it.
+     *
+     * @param anchor this member's anchor at the end, if it has it
      */
-    record Unverified(Head head) implements Found {}
+    record Unverified(Head head, Anchor anchor) implements Found {
+        /**
+         * An equal index may be a coincidence. A member that is able to start a verifiable history
+         * does not rely on it.
+         */
+        @Override
+        public boolean covers(long appliedIndex) {
+            return head.index() > appliedIndex
+                    || (head.index() == appliedIndex && !anchor.isKnown());
+        }
+    }
 }

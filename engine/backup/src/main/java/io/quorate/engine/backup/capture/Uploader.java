@@ -67,7 +67,9 @@ final class Uploader {
     private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
     private static final Duration TAKEOVER_SPREAD = Duration.ofSeconds(2);
 
-    /** Gives a follower that can continue the history the time to take over. */
+    /**
+     * Gives a member that can continue the history, or the leader of a new cluster, time to act.
+     */
     private static final Duration LAST_RESORT_DELAY = Duration.ofSeconds(8);
 
     /**
@@ -213,7 +215,7 @@ final class Uploader {
             }
             return head.index() < applied ? Task.APPEND : Task.NONE;
         }
-        if (head.index() > applied || (head.index() == applied && head.snapshot().isPresent())) {
+        if (found.covers(applied) && (head.index() > applied || head.snapshot().isPresent())) {
             return Task.NONE;
         }
         return lastResort(
@@ -236,7 +238,9 @@ final class Uploader {
             case APPEND, SNAPSHOT -> status.isUploading() || stopping || waiting.hasElapsed(delay);
             case SNAPSHOT_AFTER_GAP, NEW_HISTORY ->
                     waiting.hasElapsed(
-                            match instanceof Match.None ? delay : delay.plus(LAST_RESORT_DELAY));
+                            match instanceof Match.None && isLeader()
+                                    ? delay
+                                    : delay.plus(LAST_RESORT_DELAY));
         };
     }
 
@@ -368,39 +372,42 @@ final class Uploader {
         waiting.restart();
     }
 
-    /** Starts a generation at the current state. Its log is uploaded alongside its snapshot. */
+    /** Starts a generation at the current state, and hands its snapshot to the background job. */
     private void startGeneration(Origin origin) throws IOException {
         BackupSource.Snapshot snapshot = source.openSnapshot();
         try {
             long index = snapshot.position().index();
-            Optional<Head> previous = Optional.empty();
-            if (origin != Origin.FIRST) {
-                if (origin == Origin.CONTINUATION && !appendThrough(index)) return;
-                previous = Optional.of(((Match.Found) match).head());
-                // On a full disk, the state store lags behind the applied entries.
-                if (previous.get().index() > index) return;
-            }
+            if (origin == Origin.CONTINUATION && !appendThrough(index)) return;
+            Optional<Head> previous =
+                    origin != Origin.FIRST && match instanceof Match.Found found
+                            ? Optional.of(found.head())
+                            : Optional.empty();
+            // On a full disk, the state store lags behind the applied entries.
+            if (previous.isPresent() && previous.get().index() > index) return;
             Anchor anchor = Anchor.find(source, index);
-            var stamp =
-                    new Stamp(
-                            index,
-                            snapshot.revision(),
-                            snapshotTime(previous, index),
-                            anchor.fingerprint(),
-                            self);
-            var generation =
-                    new Generation(
-                            previous.map(Head::history).orElseGet(this::newHistory), stamp, origin);
-            writer.writeStart(generation);
-            onGenerationStarted(generation, previous);
-            Optional<Generation> restorable =
-                    previous.filter(_ -> origin == Origin.CONTINUATION).flatMap(Head::snapshot);
-            onUploaded(new Head(generation, restorable, 0, List.of()), anchor);
+            Generation generation = createGeneration(previous, origin, snapshot, anchor);
             var upload = new SnapshotUpload(store, writer, generation, objectBytes, newStopwatch());
             snapshotJob.start(() -> upload.run(snapshot, anchor));
         } finally {
             if (!snapshotJob.isBusy()) snapshot.close();
         }
+    }
+
+    /** Creates a generation in the store. From then on it receives the log, snapshot or not. */
+    private Generation createGeneration(
+            Optional<Head> previous, Origin origin, BackupSource.Snapshot snapshot, Anchor anchor)
+            throws IOException {
+        long index = snapshot.position().index();
+        Instant time = snapshotTime(previous, index);
+        var stamp = new Stamp(index, snapshot.revision(), time, anchor.fingerprint(), self);
+        History history = previous.map(Head::history).orElseGet(this::newHistory);
+        var generation = new Generation(history, stamp, origin);
+        writer.writeStart(generation);
+        onGenerationStarted(generation, previous);
+        Optional<Generation> usableSnapshot =
+                origin == Origin.CONTINUATION ? previous.flatMap(Head::snapshot) : Optional.empty();
+        onUploaded(new Head(generation, usableSnapshot, 0, List.of()), anchor);
+        return generation;
     }
 
     /** Orders a second attempt at the same index after the first, despite clock skew. */

@@ -89,14 +89,17 @@ final class BackupChecker {
                 segments.add(listed.name());
                 var stored = new Stored(listed.name(), reader.readSegment(listed.name()));
                 for (LogEntry entry : stored.segment.entries()) {
-                    byIndexBeforeEntry.computeIfAbsent(entry.index() - 1, _ -> new ArrayList<>()).add(stored);
+                    byIndexBeforeEntry
+                            .computeIfAbsent(entry.index() - 1, _ -> new ArrayList<>())
+                            .add(stored);
                 }
             }
         }
         Set<Position> visited = new HashSet<>();
         for (Position position; (position = pending.poll()) != null; ) {
             if (!visited.add(position)) continue;
-            for (Stored stored : byIndexBeforeEntry.getOrDefault(position.point.index(), List.of())) {
+            for (Stored stored :
+                    byIndexBeforeEntry.getOrDefault(position.point.index(), List.of())) {
                 if (stored.segment.continues(position.point)) pending.add(replay(stored, position));
             }
         }
@@ -116,10 +119,13 @@ final class BackupChecker {
         for (LogEntry entry : stored.segment.entriesAfter(from.point)) {
             state = state.apply(entry);
             Instant before = commitTime(state).minusNanos(1);
-            assertTrue(stored.segment.lastIndexAt(before) < entry.index(), "a time mark is too early");
+            assertTrue(
+                    stored.segment.lastIndexAt(before) < entry.index(), "a time mark is too early");
             restorable.add(state);
         }
-        assertTrue(stored.name.stamp().revision() <= state.revision(), "a name overstates its revision");
+        assertTrue(
+                stored.name.stamp().revision() <= state.revision(),
+                "a name overstates its revision");
         return new Position(stored.segment.end(), state);
     }
 

@@ -42,7 +42,9 @@ public class MapStore implements BackupStore {
         while (name != null && name.startsWith(prefix)) {
             int slash = name.indexOf('/', prefix.length());
             if (slash < 0) {
-                entries.add(new Listing.Entry(name.substring(prefix.length()), objects.get(name).length));
+                entries.add(
+                        new Listing.Entry(
+                                name.substring(prefix.length()), objects.get(name).length));
                 name = objects.higherKey(name);
             } else {
                 directories.add(name.substring(prefix.length(), slash));

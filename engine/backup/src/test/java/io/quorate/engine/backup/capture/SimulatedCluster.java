@@ -19,7 +19,8 @@ final class SimulatedCluster {
 
         State apply(LogEntry entry) {
             if (!LogPoint.isAnchor(entry)) return this;
-            return new State(revision + 1, hash * 31 + ByteBuffer.wrap(entry.data()).getLong(HEADER.length));
+            return new State(
+                    revision + 1, hash * 31 + ByteBuffer.wrap(entry.data()).getLong(HEADER.length));
         }
     }
 
@@ -104,6 +105,9 @@ final class SimulatedCluster {
     }
 
     List<Long> uploaders() {
-        return members.stream().filter(SimulatedMember::isUploading).map(SimulatedMember::memberId).toList();
+        return members.stream()
+                .filter(SimulatedMember::isUploading)
+                .map(SimulatedMember::memberId)
+                .toList();
     }
 }

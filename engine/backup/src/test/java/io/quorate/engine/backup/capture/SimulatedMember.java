@@ -52,8 +52,18 @@ final class SimulatedMember implements BackupSource {
 
         Run() {
             super(store.objects);
-            Optional<BackupDecorator> decorator = encrypted ? Optional.of(new MaskingDecorator()) : Optional.empty();
-            uploader = new Uploader(SimulatedMember.this, times, this, decorator, simulation.policy, OBJECT_BYTES, simulation.environment(), status);
+            Optional<BackupDecorator> decorator =
+                    encrypted ? Optional.of(new MaskingDecorator()) : Optional.empty();
+            uploader =
+                    new Uploader(
+                            SimulatedMember.this,
+                            times,
+                            this,
+                            decorator,
+                            simulation.policy,
+                            OBJECT_BYTES,
+                            simulation.environment(),
+                            status);
         }
 
         /** A put can fail before or after it takes effect. */
@@ -80,7 +90,9 @@ final class SimulatedMember implements BackupSource {
 
         private void request() throws IOException {
             simulation.maybeDelay();
-            if (run != this || simulation.outage || simulation.chance(simulation.failureProbability)) {
+            if (run != this
+                    || simulation.outage
+                    || simulation.chance(simulation.failureProbability)) {
                 throw new IOException("injected failure");
             }
         }
@@ -123,7 +135,10 @@ final class SimulatedMember implements BackupSource {
         if (applied < checkpoint + CHECKPOINT_ENTRIES) return;
         checkpoint = applied;
         boolean retains = hasBackup && applied - base <= maxLogEntries;
-        long index = retains ? Math.min(applied - catchUpEntries, run.status.firstNeededIndex() - 1) : applied;
+        long index =
+                retains
+                        ? Math.min(applied - catchUpEntries, run.status.firstNeededIndex() - 1)
+                        : applied;
         base = Math.max(base, index);
     }
 
@@ -146,7 +161,10 @@ final class SimulatedMember implements BackupSource {
     }
 
     boolean isBackedUp() {
-        return run != null && applied == cluster.lastIndex() && run.status.lag().isZero() && metric("last_revision") == cluster.state().revision();
+        return run != null
+                && applied == cluster.lastIndex()
+                && run.status.lag().isZero()
+                && metric("last_revision") == cluster.state().revision();
     }
 
     boolean isUploading() {
@@ -214,7 +232,11 @@ final class SimulatedMember implements BackupSource {
 
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                out.write(ByteBuffer.allocate(SNAPSHOT_BYTES).putLong(state.revision()).putLong(state.hash()).array());
+                out.write(
+                        ByteBuffer.allocate(SNAPSHOT_BYTES)
+                                .putLong(state.revision())
+                                .putLong(state.hash())
+                                .array());
             }
 
             @Override

@@ -41,9 +41,16 @@ class SnapshotUploadTest {
                         new Stamp(1, 1, Instant.EPOCH, 1, new WriterId(1, 1)),
                         Generation.Origin.FIRST);
         var upload =
-                new SnapshotUpload(store, new BackupWriter(store, Optional.empty()), generation, 16, new Stopwatch(() -> nanos));
+                new SnapshotUpload(
+                        store,
+                        new BackupWriter(store, Optional.empty()),
+                        generation,
+                        16,
+                        new Stopwatch(() -> nanos));
 
-        IOException failure = assertThrows(IOException.class, () -> upload.run(member.openSnapshot(), Anchor.UNKNOWN));
+        IOException failure =
+                assertThrows(
+                        IOException.class, () -> upload.run(member.openSnapshot(), Anchor.UNKNOWN));
 
         assertTrue(failure.getMessage().startsWith("abandoned a snapshot"));
         assertEquals(Duration.ofMinutes(5).toNanos(), nanos);

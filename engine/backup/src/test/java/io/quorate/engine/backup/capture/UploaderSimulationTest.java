@@ -8,12 +8,11 @@ import org.junit.jupiter.api.Test;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Injects random faults. {@code -Dbackup.seed=N} replays one seed, and {@code -Dbackup.seeds=K}
- * runs K seeds.
+ * Injects random faults. {@code -Dbackup.seed=N} sets the first seed, and {@code -Dbackup.seeds=K}
+ * their number.
  */
 class UploaderSimulationTest {
     private static final Duration RETENTION = Duration.ofMinutes(2);
@@ -123,11 +122,18 @@ class UploaderSimulationTest {
         // Every member must have seen the store since the last fault, or its report is stale.
         simulation.run(Duration.ofSeconds(15));
         simulation.runUntil(
-                () -> simulation.openSnapshots == 0 && simulation.clusters.stream().allMatch(SimulatedCluster::hasNoLag),
+                () ->
+                        simulation.openSnapshots == 0
+                                && simulation.clusters.stream()
+                                        .allMatch(SimulatedCluster::hasNoLag),
                 RECOVERY_LIMIT);
         BackupChecker backup = simulation.check();
         for (SimulatedCluster cluster : simulation.clusters) {
-            assertTrue(backup.canRestore(cluster.state()), "no lag is reported, but data is missing");
+            assertTrue(
+                    backup.canRestore(cluster.state()),
+                    () ->
+                            "no lag is reported, but index %d is missing from %s"
+                                    .formatted(cluster.lastIndex(), backup.generations));
         }
         return backup;
     }
@@ -137,8 +143,10 @@ class UploaderSimulationTest {
     }
 
     private static void forEachSeed(Consumer<Simulation> test) {
-        long first = Long.getLong("backup.seed", new SplittableRandom().nextLong(1L << 40));
-        int count = Integer.getInteger("backup.seeds", System.getProperty("backup.seed") == null ? 20 : 1);
+        long first = Long.getLong("backup.seed", 0);
+        int count =
+                Integer.getInteger(
+                        "backup.seeds", System.getProperty("backup.seed") == null ? 30 : 1);
         System.out.println("seeds: " + count + " from " + first);
         for (long seed = first; seed < first + count; seed++) {
             var simulation = new Simulation(seed);

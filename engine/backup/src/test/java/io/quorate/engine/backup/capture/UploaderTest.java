@@ -31,7 +31,9 @@ class UploaderTest {
     }
 
     private BackupChecker settle() {
-        simulation.runUntil(() -> simulation.clusters.stream().allMatch(SimulatedCluster::hasNoLag), ofSeconds(30));
+        simulation.runUntil(
+                () -> simulation.clusters.stream().allMatch(SimulatedCluster::hasNoLag),
+                ofSeconds(30));
         BackupChecker backup = simulation.check();
         simulation.clusters.forEach(each -> assertTrue(backup.canRestore(each.state())));
         return backup;
@@ -178,7 +180,9 @@ class UploaderTest {
         simulation.outage = false;
         BackupChecker backup = settle();
         assertEquals(2, backup.histories.size());
-        assertEquals(before, simulation.store.objects.headMap(backup.histories.getLast().path()).keySet());
+        assertEquals(
+                before,
+                simulation.store.objects.headMap(backup.histories.getLast().path()).keySet());
     }
 
     @Test
@@ -201,6 +205,33 @@ class UploaderTest {
         assertTrue(simulation.store.objects.keySet().removeIf(name -> name.contains(namePart)));
         load(ofSeconds(12));
         assertTrue(simulation.check().canRestore(cluster.state(cluster.lastIndex() - 10)));
+    }
+
+    @Test
+    void lostHistoryIsReportedWhileAnUnverifiableOneDelaysItsReplacement() {
+        simulation.clusters.removeFirst().copyAt(0);
+        settle();
+        Set<String> other = Set.copyOf(simulation.store.objects.keySet());
+        simulation.clusters.set(0, cluster);
+        cluster.members.forEach(member -> member.maxLogEntries = 30);
+        simulation.outage = true;
+        load(ofSeconds(10));
+        simulation.outage = false;
+        load(ofSeconds(20));
+        settle();
+        simulation.store.objects.keySet().retainAll(other);
+        cluster.members.forEach(member -> member.rejectsPuts = true);
+        simulation.run(ofSeconds(30));
+        assertTrue(cluster.member(1).metric("lag_seconds") > 19);
+    }
+
+    @Test
+    void slowLeaderOfANewClusterStartsTheOnlyHistory() {
+        cluster.member(1).rejectsPuts = true;
+        load(ofSeconds(10));
+        assertEquals(Set.of(), simulation.store.objects.keySet());
+        cluster.member(1).rejectsPuts = false;
+        assertEquals(1, settle().histories.size());
     }
 
     @Test
@@ -227,7 +258,8 @@ class UploaderTest {
         cluster.member(3).encrypted = true;
         cluster.member(3).kill();
         load(ofSeconds(30));
-        assertEquals(List.of(false, true), settle().histories.stream().map(History::encrypted).toList());
+        assertEquals(
+                List.of(false, true), settle().histories.stream().map(History::encrypted).toList());
         assertEquals(List.of(3L), cluster.uploaders());
     }
 
@@ -243,7 +275,8 @@ class UploaderTest {
         assertFalse(backup.canRestore(cluster.state(cluster.lastIndex() - 1900)));
         simulation.run(ofMinutes(5));
         backup = settle();
-        assertEquals(backup.histories, backup.generations.stream().map(Generation::history).toList());
+        assertEquals(
+                backup.histories, backup.generations.stream().map(Generation::history).toList());
         assertTrue(backup.canRestore(other.state()));
     }
 }

@@ -44,7 +44,9 @@ class BackupFormatTest {
             new Segment(
                     MANIFEST.point(),
                     List.of(entry(8, "secret"), entry(9, ""), entry(10, "abababababababababab")),
-                    List.of(new TimeMark(8, TIME.plusNanos(1000)), new TimeMark(10, TIME.plusSeconds(1))));
+                    List.of(
+                            new TimeMark(8, TIME.plusNanos(1000)),
+                            new TimeMark(10, TIME.plusSeconds(1))));
 
     private final MapStore store = new MapStore();
     private final BackupReader reader = new BackupReader(store, Optional.empty());
@@ -56,8 +58,14 @@ class BackupFormatTest {
 
     private static SegmentName segmentName(boolean encrypted) {
         var generation =
-                new Generation(new History(TIME, -1, 0xab, encrypted), new Stamp(7, 5, TIME, 11, WRITER), Generation.Origin.FIRST);
-        return new SegmentName(new LogDirectory(generation, 8), 8, new Stamp(10, 7, TIME.plusSeconds(1), 13, WRITER));
+                new Generation(
+                        new History(TIME, -1, 0xab, encrypted),
+                        new Stamp(7, 5, TIME, 11, WRITER),
+                        Generation.Origin.FIRST);
+        return new SegmentName(
+                new LogDirectory(generation, 8),
+                8,
+                new Stamp(10, 7, TIME.plusSeconds(1), 13, WRITER));
     }
 
     private byte[] writeSegment() throws IOException {
@@ -77,7 +85,9 @@ class BackupFormatTest {
         try (var fixture = BackupFormatTest.class.getResourceAsStream("version-1.txt")) {
             for (String line : new String(fixture.readAllBytes(), ISO_8859_1).lines().toList()) {
                 int space = line.indexOf(' ');
-                store.put(line.substring(0, space), HexFormat.of().parseHex(line.substring(space + 1)));
+                store.put(
+                        line.substring(0, space),
+                        HexFormat.of().parseHex(line.substring(space + 1)));
             }
         }
         store.put("unrelated/file", new byte[1]);
@@ -115,20 +125,28 @@ class BackupFormatTest {
     void laterFormatIsNotReportedAsDamage() throws IOException {
         byte[] object = writeSegment();
         object[Integer.BYTES] = 2;
-        ByteBuffer.wrap(object).putInt(object.length - Integer.BYTES, ObjectCodec.checksum(name.path(), object));
-        assertThrows(StorageException.IncompatibleFormatException.class, () -> reader.readSegment(name));
+        ByteBuffer.wrap(object)
+                .putInt(object.length - Integer.BYTES, ObjectCodec.checksum(name.path(), object));
+        assertThrows(
+                StorageException.IncompatibleFormatException.class, () -> reader.readSegment(name));
     }
 
     @Test
     void encryptedHistoryNeedsTheDecoratorAndAcceptsNoPlaintext() throws IOException {
         Optional<BackupDecorator> decorator = Optional.of(new MaskingDecorator());
         SegmentName encrypted = segmentName(true);
-        assertThrows(IllegalArgumentException.class, () -> new BackupWriter(store, Optional.empty()).writeSegment(encrypted, SEGMENT));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> new BackupWriter(store, Optional.empty()).writeSegment(encrypted, SEGMENT));
         new BackupWriter(store, decorator).writeSegment(encrypted, SEGMENT);
         assertFalse(new String(store.objects.get(encrypted.path()), ISO_8859_1).contains("secret"));
         assertTrue(new String(writeSegment(), ISO_8859_1).contains("secret"));
-        assertArrayEquals(SEGMENT.encode(), new BackupReader(store, decorator).readSegment(encrypted).encode());
-        assertThrows(StorageException.IncompatibleFormatException.class, () -> reader.readSegment(encrypted));
+        assertArrayEquals(
+                SEGMENT.encode(),
+                new BackupReader(store, decorator).readSegment(encrypted).encode());
+        assertThrows(
+                StorageException.IncompatibleFormatException.class,
+                () -> reader.readSegment(encrypted));
     }
 
     @Test

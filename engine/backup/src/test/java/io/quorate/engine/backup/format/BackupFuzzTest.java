@@ -20,17 +20,24 @@ import java.util.Optional;
 class BackupFuzzTest {
     private static final String NAME = "object";
 
-    @FuzzTarget(allowedExceptions = {DamagedObjectException.class, StorageException.IncompatibleFormatException.class})
+    @FuzzTarget(
+            allowedExceptions = {
+                DamagedObjectException.class,
+                StorageException.IncompatibleFormatException.class
+            })
     void object(byte[] input) throws IOException {
         byte[] object = input.clone();
         if (object.length >= Integer.BYTES) {
-            ByteBuffer.wrap(object).putInt(object.length - Integer.BYTES, ObjectCodec.checksum(NAME, object));
+            ByteBuffer.wrap(object)
+                    .putInt(object.length - Integer.BYTES, ObjectCodec.checksum(NAME, object));
         }
         ObjectCodec.decode(NAME, object, Optional.empty());
     }
 
     static List<byte[]> objectSeeds() {
-        return segmentSeeds().stream().map(content -> ObjectCodec.encode(NAME, content, content.length, Optional.empty())).toList();
+        return segmentSeeds().stream()
+                .map(content -> ObjectCodec.encode(NAME, content, content.length, Optional.empty()))
+                .toList();
     }
 
     @FuzzTarget(allowedExceptions = DamagedObjectException.class)
@@ -52,7 +59,9 @@ class BackupFuzzTest {
         var catalog = new Catalog(store);
         for (History history : catalog.histories()) {
             for (Generation generation : catalog.generations(history)) {
-                catalog.contents(generation).manifest().ifPresent(m -> assertEquals(name, m.path()));
+                catalog.contents(generation)
+                        .manifest()
+                        .ifPresent(m -> assertEquals(name, m.path()));
                 catalog.segments(generation).forEach(s -> assertEquals(name, s.name().path()));
             }
         }
@@ -62,6 +71,8 @@ class BackupFuzzTest {
         String id = "00000000000000ab";
         String stamp = "000000000000007-r5-t1000-" + id + "-" + id + "." + id;
         String generation = "1000-" + id + "-" + id + "/" + stamp + "-first/";
-        return List.of(generation + "manifest-1-20", generation + "log-000000000000007/000000000000007-" + stamp);
+        return List.of(
+                generation + "manifest-1-20",
+                generation + "log-000000000000007/000000000000007-" + stamp);
     }
 }
