@@ -164,6 +164,7 @@ class FlagTableTest {
                     flag.section() == Section.STORAGE
                             || flag.section() == Section.EXTERNAL_AUTH
                             || flag.section() == Section.ADMISSION
+                            || flag.section() == Section.BACKUP
                             || flag.section() == Section.MEMORY
                             || flag.section() == Section.POLICY
                             || flag.section() == Section.CONSOLE
