@@ -58,6 +58,10 @@ export async function parseFile(file) {
   if (!Array.isArray(kvs) || !kvs.length) {
     throw new Error('The file has no keys. Use an export of the console, or the output of etcdctl get -w json.');
   }
+  // Such a file would overwrite every value with an empty one. An export of the console has the field even if it is empty.
+  if (kvs.every(kv => kv?.value === undefined)) {
+    throw new Error('The file has no values. Run etcdctl get without --keys-only, or use an export of the console.');
+  }
   const names = new Set();
   return kvs.map((kv, index) => {
     const entry = parseEntry(kv, index);

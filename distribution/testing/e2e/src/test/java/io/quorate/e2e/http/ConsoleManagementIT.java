@@ -388,6 +388,9 @@ final class ConsoleManagementIT {
         Exec.Result get =
                 cluster.etcdctl("--user=root:" + PASSWORD, "get", "/app/z", "/apr", "-w", "json");
         assertEquals(0, get.exitCode(), get::stderr);
+        Exec.Result keysOnly =
+                cluster.etcdctl(
+                        "--user=root:" + PASSWORD, "get", "/app/z1", "--keys-only", "-w", "json");
         root.post(
                 "/v3/kv/deleterange",
                 "{'key':'%s','range_end':'%s'}",
@@ -403,6 +406,9 @@ final class ConsoleManagementIT {
                 .click("Import…")
                 .upload(truncated)
                 .awaitText("incomplete or is not JSON");
+        assertEquals("Import", browser.text("dialog button:disabled"));
+        browser.upload(Files.writeString(directory.resolve("keys-only.json"), keysOnly.stdout()))
+                .awaitText("The file has no values");
         assertEquals("Import", browser.text("dialog button:disabled"));
         browser.upload(Files.writeString(directory.resolve("keys.json"), get.stdout()))
                 .click("Import");
