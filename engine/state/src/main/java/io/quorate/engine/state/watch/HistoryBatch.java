@@ -35,12 +35,14 @@ final class HistoryBatch {
     /** The messages have all events of the other watchers up to this revision. */
     long endRevision;
 
+    /** The size of all events that were visited, whether or not they match. */
+    long scannedBytes;
+
     private final WatcherIndex watcherIndex = new WatcherIndex();
     private final EventMatcher matcher = new EventMatcher(watcherIndex);
     private long scannedRevision;
     private long matchedRevision;
     private int matchedRevisionCount;
-    private long scannedBytes;
     private long eventBytes;
 
     private HistoryBatch(long compactRevision) {

@@ -89,6 +89,7 @@ public final class WatchHub implements AutoCloseable {
     private final EventHistory history;
     private final Executor dispatcher;
     private final AtomicBoolean dispatchScheduled = new AtomicBoolean();
+    private final CatchUpPacer pacer = new CatchUpPacer();
 
     /**
      * Guards the fields below, each stream's watchers, and the watchers' states. Held only briefly,
@@ -739,8 +740,7 @@ public final class WatchHub implements AutoCloseable {
     WatchStream.@Nullable Queued readHistory(WatchStream stream) {
         memory.batchReads.acquireUninterruptibly();
         try {
-            // Watchers that catch up would otherwise pass the carriers on to each other.
-            FairYield.yieldCarrier();
+            if (pacer.claimYield()) FairYield.yieldCarrier();
             List<Watcher> watchers;
             long rewindCount;
             lock.lock();
@@ -754,6 +754,7 @@ public final class WatchHub implements AutoCloseable {
                 lock.unlock();
             }
             HistoryBatch batch = seqLock.read(() -> HistoryBatch.read(reader, watchers));
+            pacer.recordBatch(watchers.size(), batch.scannedBytes);
             lock.lock();
             try {
                 if (rewindCount == stream.rewindCount) enqueue(batch, watchers);
