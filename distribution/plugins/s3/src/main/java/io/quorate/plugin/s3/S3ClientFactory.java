@@ -144,13 +144,14 @@ final class S3ClientFactory {
                         .httpClientBuilder(http)
                         .forcePathStyle(pathStyle)
                         // Some servers store the framing of a chunked upload as content. Uploads
-                        // have
-                        // a Content-MD5 header instead of a checksum trailer.
+                        // have a Content-MD5 header instead of a checksum trailer.
                         .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                         .overrideConfiguration(calls ->
-                                calls.apiCallTimeout(timeout).retryStrategy(retries.build()));
+                                calls.apiCallTimeout(timeout)
+                                        .retryStrategy(retries.build())
+                                        .addExecutionInterceptor(new XmlResponseLimit()));
         endpoint.ifPresent(builder::endpointOverride);
         region.or(this::defaultRegion).map(Region::of).ifPresent(builder::region);
         credentialsFile.map(S3ClientFactory::credentials).ifPresent(builder::credentialsProvider);

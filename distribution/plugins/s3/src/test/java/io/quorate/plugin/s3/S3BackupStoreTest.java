@@ -205,6 +205,21 @@ class S3BackupStoreTest {
     }
 
     @Test
+    void oversizedXmlIsNotParsed() throws IOException {
+        String listing = "<ListBucketResult><IsTruncated>false</IsTruncated>%s</ListBucketResult>";
+        String spaces = " ".repeat(XmlResponseLimit.MAX_BYTES);
+        serve(
+                response(200, spaces + "x"),
+                response(404, "<Error><Code>NoSuchKey</Code>" + spaces + "</Error>"),
+                response(200, listing.formatted("<a/>".repeat(XmlResponseLimit.MAX_TAGS))));
+        try (BackupStore store = open()) {
+            assertEquals(spaces.length() + 1, store.get("object").orElseThrow().length);
+            assertThrows(IOException.class, () -> store.get("object"));
+            assertThrows(IOException.class, () -> store.list(""));
+        }
+    }
+
+    @Test
     void closeAbortsCallInProgress() throws Exception {
         settings.put("timeout", "1h");
         BackupStore store = open();
