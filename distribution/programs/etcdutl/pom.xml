@@ -38,6 +38,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-encryption</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
