@@ -54,7 +54,8 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Streams a snapshot to a peer, concurrently with messages. Returns immediately; the body is
-     * written on a transport thread.
+     * written on a platform thread of the transport. On a virtual thread it would take turns with
+     * every large client response, and a follower would catch up slowly under load.
      *
      * @param to the recipient's member ID
      * @param header a small header, which the receiver gets before the body

@@ -572,6 +572,17 @@ public abstract class TransportContract {
     }
 
     @Test
+    void snapshotIsWrittenOnAPlatformThread() throws Exception {
+        TestPeer a = openPeer(1);
+        TestPeer b = openPeer(2);
+        a.transport.putPeer(b.asPeer());
+        CompletableFuture<Thread> writer = new CompletableFuture<>();
+        var body = new TestSnapshotBody(out -> writer.complete(Thread.currentThread()));
+        a.transport.sendSnapshot(2, new byte[0], body).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        assertFalse(writer.join().isVirtual(), "a snapshot must not queue behind client requests");
+    }
+
+    @Test
     void emptySnapshotArrives() throws Exception {
         TestPeer a = openPeer(1);
         TestPeer b = openPeer(2);

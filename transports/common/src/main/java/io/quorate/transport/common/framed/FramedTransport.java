@@ -192,7 +192,7 @@ public final class FramedTransport implements Transport {
         snapshots.add(snapshot);
         if (closed) snapshot.cancel();
         result.whenComplete((done, thrown) -> snapshots.remove(snapshot));
-        Thread.ofVirtual().name("snapshot-to-" + Long.toHexString(to)).start(snapshot);
+        Thread.ofPlatform().daemon().name("snapshot-to-" + Long.toHexString(to)).start(snapshot);
         return result.copy();
     }
 
