@@ -67,14 +67,24 @@ public final class BackupFlags {
     /**
      * Returns the backup that the flags configure, if any.
      *
-     * @throws ConfigException if a value is out of range, or there are settings but no URL
+     * @throws ConfigException if a value is out of range, or a flag is set without the URL
      */
     public static Optional<BackupConfig> of(ParsedFlags values) {
         String url = values.string("backup-url");
         if (url.isEmpty()) {
-            if (values.settings("backup-setting").isEmpty()) return Optional.empty();
-            throw new ConfigException(
-                    "--backup-setting has no effect without --backup-url; set both or neither");
+            for (ServerFlag flag : ALL) {
+                String name = flag.name();
+                boolean isSet =
+                        flag.type() == Type.SETTINGS
+                                ? !values.settings(name).isEmpty()
+                                : values.isSet(name) && !values.string(name).isEmpty();
+                if (isSet) {
+                    throw new ConfigException(
+                            "--%s has no effect without --backup-url; set both or neither"
+                                    .formatted(name));
+                }
+            }
+            return Optional.empty();
         }
         return Optional.of(
                 new BackupConfig(

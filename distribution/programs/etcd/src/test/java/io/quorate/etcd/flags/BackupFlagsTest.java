@@ -34,6 +34,9 @@ class BackupFlagsTest {
         "file:///backups, backup-snapshot-interval, 0s",
         "file:///backups, backup-retention, 0s",
         "file:///backups, backup-max-log-size, 64MiB",
+        "'', backup-snapshot-interval, 1h",
+        "'', backup-retention, 168h",
+        "'', backup-max-log-size, 1GiB",
         "'', backup-setting, s3.region=eu-west-1"
     })
     void invalidValueIsRejectedWithTheNameOfItsFlag(String url, String flag, String value) {
