@@ -369,6 +369,44 @@ class BackupsCommandsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, 3", "3, 2"})
+    void historyThatIsAPrefixOfAnotherNeedsNoChoice(int prefixCreated, int fullCreated)
+            throws IOException {
+        TestBackup prefix = history(0xa, 7, prefixCreated, Optional.empty()).withFingerprints();
+        TestBackup full = history(0xb, 7, fullCreated, Optional.empty()).withFingerprints();
+        ManifestName start = prefix.snapshot(2, Origin.FIRST);
+        prefix.segment(start, 3, 12);
+        ManifestName snapshot = full.snapshot(5, Origin.FIRST);
+        full.segment(snapshot, 6, 12);
+        assertRestores(12);
+        full.segment(snapshot, 13, LAST_INDEX);
+        prefix.segment(start, 13, 15);
+        assertRestores(LAST_INDEX);
+        assertRestores(10, "--to-index=10");
+        assertRestores(3, "--to-index=3");
+
+        prefix.as(1, clone).segment(start, 16, 25);
+        assertFails(restoreToFile(), "choose one with --history");
+        assertFails(restoreToFile("--to-index=20"), "choose one with --history");
+    }
+
+    @Test
+    void restoreToATimeWarnsIfTheNextWritesWereUploadedAfterARestart() throws IOException {
+        ManifestName snapshot = backup.snapshot(2, Origin.FIRST);
+        backup.segment(snapshot, 3, 10);
+        backup.as(2, log).segment(snapshot, 11, LAST_INDEX, 20);
+        assertContains(
+                assertRestores(10, "--to-time=" + time(15)).err(),
+                "Warning: writes from before the target time may be missing",
+                "after revision " + log.at(10).revision(),
+                time(20).toString());
+        for (int index : new int[] {9, 35}) {
+            Run run = assertRestores(index, "--to-time=" + time(index));
+            assertFalse(run.err().contains("may be missing"), run::toString);
+        }
+    }
+
     @Test
     void emptyClusterDoesNotSucceedOneThatNeverWroteAV3Key() throws IOException {
         var writer = new BackupWriter(store, Optional.empty());
@@ -519,7 +557,7 @@ class BackupsCommandsTest {
     private TestBackup history(
             long id, long clusterId, int createdAt, Optional<BackupDecorator> decorator) {
         var history = new History(time(createdAt), clusterId, id, decorator.isPresent());
-        return new TestBackup(new BackupWriter(store, decorator), history, log, 1);
+        return new TestBackup(new BackupWriter(store, decorator), history, log, 1, false);
     }
 
     /** Damages an object, and returns its previous content. */

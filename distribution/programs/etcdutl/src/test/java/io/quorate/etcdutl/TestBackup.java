@@ -9,6 +9,7 @@ import io.quorate.engine.backup.catalog.SegmentName;
 import io.quorate.engine.backup.catalog.Stamp;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupWriter;
+import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Manifest;
 import io.quorate.engine.backup.format.Segment;
 import io.quorate.engine.backup.format.TimeMark;
@@ -20,12 +21,22 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /** Uploads chosen parts of a log, as one writer of a history. Methods return the names. */
-record TestBackup(BackupWriter writer, History history, RecordedLog log, long writerNonce) {
+record TestBackup(
+        BackupWriter writer,
+        History history,
+        RecordedLog log,
+        long writerNonce,
+        boolean hasFingerprints) {
     static final int PARTS = 2;
 
     /** Returns another writer of the same history. */
     TestBackup as(long otherNonce, RecordedLog otherLog) {
-        return new TestBackup(writer, history, otherLog, otherNonce);
+        return new TestBackup(writer, history, otherLog, otherNonce, hasFingerprints);
+    }
+
+    /** Returns a writer whose names identify the log, so that histories can be compared. */
+    TestBackup withFingerprints() {
+        return new TestBackup(writer, history, log, writerNonce, true);
     }
 
     private Stamp stamp(int index) {
@@ -33,7 +44,7 @@ record TestBackup(BackupWriter writer, History history, RecordedLog log, long wr
                 index,
                 log.at(index).revision(),
                 RecordedLog.time(index),
-                0,
+                hasFingerprints ? LogPoint.fingerprint(log.at(index).entry()) : LogPoint.UNKNOWN,
                 new WriterId(1, writerNonce));
     }
 
@@ -43,7 +54,13 @@ record TestBackup(BackupWriter writer, History history, RecordedLog log, long wr
 
     /** Uploads a snapshot as a member whose clock shows a certain time. */
     ManifestName snapshot(int index, Origin origin, Instant time) throws IOException {
-        var stamp = new Stamp(index, log.at(index).revision(), time, 0, stamp(index).writer());
+        var stamp =
+                new Stamp(
+                        index,
+                        log.at(index).revision(),
+                        time,
+                        stamp(index).fingerprint(),
+                        stamp(index).writer());
         var generation = new Generation(history, stamp, origin);
         writer.writeStart(generation);
         byte[] stream = log.at(index).stream();
@@ -65,6 +82,11 @@ record TestBackup(BackupWriter writer, History history, RecordedLog log, long wr
 
     /** Uploads the entries in a closed range, in a new directory for every 16 indexes. */
     String segment(ManifestName snapshot, int first, int last) throws IOException {
+        return segment(snapshot, first, last, 0);
+    }
+
+    /** Uploads entries as a member that started when an index had already been applied. */
+    String segment(ManifestName snapshot, int first, int last, int startIndex) throws IOException {
         var name =
                 new SegmentName(
                         new LogDirectory(snapshot.generation(), first / 16 * 16),
@@ -78,7 +100,10 @@ record TestBackup(BackupWriter writer, History history, RecordedLog log, long wr
                                 .mapToObj(index -> log.at(index).entry())
                                 .toList(),
                         IntStream.rangeClosed(first, last)
-                                .mapToObj(index -> new TimeMark(index, RecordedLog.time(index)))
+                                .mapToObj(index ->
+                                        new TimeMark(
+                                                index,
+                                                RecordedLog.time(Math.max(index, startIndex))))
                                 .toList()));
         return name.path();
     }

@@ -1,12 +1,8 @@
 package io.quorate.engine.backup.capture;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.quorate.engine.backup.format.LogPoint;
-import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.spi.storage.LogEntry;
 
-import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -44,19 +40,6 @@ record Anchor(long index, long fingerprint, long digest) {
     }
 
     private static Anchor of(LogEntry request) {
-        ByteBuffer identity = ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
-        identity.putLong(requestId(request)).putInt(request.data().length);
-        return new Anchor(
-                request.index(),
-                LogPoint.hash(request, identity.array()),
-                LogPoint.digest(request));
-    }
-
-    private static long requestId(LogEntry request) {
-        try {
-            return CommandCodec.requestId(request.data());
-        } catch (InvalidProtocolBufferException e) {
-            return 0;
-        }
+        return new Anchor(request.index(), LogPoint.fingerprint(request), LogPoint.digest(request));
     }
 }

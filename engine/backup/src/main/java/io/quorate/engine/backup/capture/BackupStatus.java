@@ -66,7 +66,6 @@ final class BackupStatus {
             case Match.None _ -> onNoHistory();
             case Match.Verified(Head head, Anchor anchor) -> onStored(head, anchor);
             case Match.Encrypted(Head head, Anchor anchor) -> onStored(head, anchor);
-            case Match.Trusted(Head head) -> onStored(head, Anchor.UNKNOWN);
             case Match.Unverified unverified -> {
                 // Most likely this member is just behind. It reports no lag for what it has, but
                 // keeps the entries and their times until it is sure.

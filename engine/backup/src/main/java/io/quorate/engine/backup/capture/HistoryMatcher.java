@@ -12,7 +12,6 @@ import io.quorate.engine.backup.format.LogPoint;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,8 +40,8 @@ final class HistoryMatcher {
     private final boolean encrypts;
     private final Set<History> foreign = new HashSet<>();
 
-    /** For each member ID, the process that last uploaded an entry of this member's log. */
-    private final Map<Long, WriterId> peers = new HashMap<>();
+    /** The end that was verified last. It can be compared even after the log has been compacted. */
+    private Optional<Match.Verified> lastVerified = Optional.empty();
 
     private Instant newestCreation = Instant.EPOCH;
 
@@ -94,6 +93,11 @@ final class HistoryMatcher {
         return now.isAfter(newestCreation) ? now : newestCreation.plusMillis(1);
     }
 
+    /** Returns whether a history is the last one that was found to end in this member's log. */
+    boolean wasLastVerified(History history) {
+        return lastVerified.filter(last -> last.head().history().equals(history)).isPresent();
+    }
+
     /** A member that is behind a history must catch up before it considers older ones. */
     private boolean isConclusive(Match match) {
         return switch (match) {
@@ -112,12 +116,11 @@ final class HistoryMatcher {
             if (!source.catchUp()) return new Match.Unverified(head, Anchor.UNKNOWN);
             if (end.index() > appliedIndex.getAsLong()) return reject(history, end);
         }
-        Anchor anchor = Anchor.find(source, end.index());
+        Anchor anchor = anchorAt(end.index());
         for (Stamp stamp : lastStampOfEachWriter(head)) {
-            Anchor own = stamp.index() == end.index() ? anchor : Anchor.find(source, stamp.index());
+            Anchor own = stamp.index() == end.index() ? anchor : anchorAt(stamp.index());
             if (!isComparable(own, stamp)) continue;
             if (own.fingerprint() != stamp.fingerprint()) return reject(history, stamp);
-            peers.put(stamp.writer().memberId(), stamp.writer());
         }
         boolean verified = isComparable(anchor, end) || end.writer().equals(self);
         if (history.encrypted() != encrypts) {
@@ -125,10 +128,19 @@ final class HistoryMatcher {
                     ? new Match.Encrypted(head, anchor)
                     : new Match.Unverified(head, anchor);
         }
-        if (verified) return new Match.Verified(head, anchor);
-        return peers.containsValue(end.writer())
-                ? new Match.Trusted(head)
-                : new Match.Unverified(head, anchor);
+        // Who wrote the end proves nothing: a process that uploaded the common past of two clones
+        // goes on to upload the log of only one of them.
+        if (!verified) return new Match.Unverified(head, anchor);
+        lastVerified = Optional.of(new Match.Verified(head, anchor));
+        return lastVerified.get();
+    }
+
+    private Anchor anchorAt(long index) {
+        return lastVerified
+                .filter(last -> last.head().index() == index)
+                .map(Match.Verified::anchor)
+                .filter(Anchor::isKnown)
+                .orElseGet(() -> Anchor.find(source, index));
     }
 
     private static boolean isComparable(Anchor anchor, Stamp stamp) {

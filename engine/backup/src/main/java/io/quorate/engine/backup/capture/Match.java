@@ -26,12 +26,6 @@ sealed interface Match {
     record Verified(Head head, Anchor anchor) implements Found {}
 
     /**
-     * The end of the history has been compacted here, but was uploaded by a process that is known
-     * to be part of this cluster. The member may add a snapshot.
-     */
-    record Trusted(Head head) implements Found {}
-
-    /**
      * The history ends with an entry of this member's log, but it is encrypted and the member is
      * not. The member must not write to it.
      *
@@ -46,14 +40,10 @@ sealed interface Match {
      * @param anchor this member's anchor at the end, if it has it
      */
     record Unverified(Head head, Anchor anchor) implements Found {
-        /**
-         * An equal index may be a coincidence. A member that is able to start a verifiable history
-         * does not rely on it.
-         */
+        /** An equal index may be a coincidence. */
         @Override
         public boolean covers(long appliedIndex) {
-            return head.index() > appliedIndex
-                    || (head.index() == appliedIndex && !anchor.isKnown());
+            return head.index() > appliedIndex;
         }
     }
 }

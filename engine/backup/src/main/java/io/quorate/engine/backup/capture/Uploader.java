@@ -38,8 +38,7 @@ import java.util.Optional;
  * Verified    the store lacks entries          APPEND               none
  * Verified    a snapshot is due                SNAPSHOT             none
  * Verified    the next entry is compacted      SNAPSHOT_AFTER_GAP   LAST_RESORT_DELAY
- * Trusted     the store is behind              SNAPSHOT_AFTER_GAP   LAST_RESORT_DELAY
- * Unverified  the store is behind              NEW_HISTORY          LAST_RESORT_DELAY
+ * Unverified  the store is not ahead           NEW_HISTORY          LAST_RESORT_DELAY
  * Encrypted   the store is behind              NEW_HISTORY          LAST_RESORT_DELAY
  * None                                         NEW_HISTORY          none
  * </pre>
@@ -218,8 +217,15 @@ final class Uploader {
         if (found.covers(applied) && (head.index() > applied || head.snapshot().isPresent())) {
             return Task.NONE;
         }
-        return lastResort(
-                match instanceof Match.Trusted ? Task.SNAPSHOT_AFTER_GAP : Task.NEW_HISTORY);
+        // A follower of an idle cluster lacks the last request after it has installed a snapshot.
+        // The history is almost certainly its own, so it reports lag but leaves it to the leader.
+        boolean awaitsNextWrite =
+                match instanceof Match.Unverified(var _, Anchor anchor)
+                        && !anchor.isKnown()
+                        && head.index() == applied
+                        && head.snapshot().isPresent()
+                        && !isLeader();
+        return awaitsNextWrite ? Task.NONE : lastResort(Task.NEW_HISTORY);
     }
 
     /** Without a leader, the followers' delays would run out and they would all start at once. */
@@ -403,7 +409,7 @@ final class Uploader {
         History history = previous.map(Head::history).orElseGet(this::newHistory);
         var generation = new Generation(history, stamp, origin);
         writer.writeStart(generation);
-        onGenerationStarted(generation, previous);
+        onGenerationStarted(generation);
         Optional<Generation> usableSnapshot =
                 origin == Origin.CONTINUATION ? previous.flatMap(Head::snapshot) : Optional.empty();
         onUploaded(new Head(generation, usableSnapshot, 0, List.of()), anchor);
@@ -427,23 +433,32 @@ final class Uploader {
                 writer.encrypts());
     }
 
-    private void onGenerationStarted(Generation generation, Optional<Head> previous) {
+    private void onGenerationStarted(Generation generation) {
         var fields =
                 LogFields.of(
                         "history",
                         generation.history().id(),
                         "revision",
                         generation.stamp().revision());
-        if (previous.isEmpty()) {
+        if (generation.origin() == Origin.FIRST) {
             LOG.log(INFO, "started a new backup history", fields);
-        } else if (generation.origin() == Origin.GAP) {
+        }
+        if (match instanceof Match.Found found && followsGap(generation, found)) {
             status.onGap();
-            fields.put("last-revision-before-gap", previous.get().end().revision());
+            fields.put("last-revision-before-gap", found.head().end().revision());
             LOG.log(
                     WARNING,
                     "the backup has a gap, because entries could not be uploaded before they were compacted",
                     fields);
         }
+    }
+
+    /** A gap ends the history if the member can no longer verify its end. */
+    private boolean followsGap(Generation generation, Match.Found previous) {
+        return generation.origin() == Origin.GAP
+                || (previous instanceof Match.Unverified
+                        && matcher.wasLastVerified(previous.head().history())
+                        && previous.head().index() < generation.stamp().index());
     }
 
     private void applyRetentionIfDue() {

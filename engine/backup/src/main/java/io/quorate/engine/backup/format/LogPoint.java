@@ -1,5 +1,8 @@
 package io.quorate.engine.backup.format;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.spi.storage.LogEntry;
 
@@ -31,6 +34,21 @@ public record LogPoint(long index, long digest) {
     /** Returns the digest of an anchor. */
     public static long digest(LogEntry anchor) {
         return hash(anchor, anchor.data());
+    }
+
+    /** Returns a hash of an anchor's position, ID and length, which does not reveal its data. */
+    public static long fingerprint(LogEntry anchor) {
+        ByteBuffer identity = ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
+        identity.putLong(requestId(anchor)).putInt(anchor.data().length);
+        return hash(anchor, identity.array());
+    }
+
+    private static long requestId(LogEntry anchor) {
+        try {
+            return CommandCodec.requestId(anchor.data());
+        } catch (InvalidProtocolBufferException e) {
+            return 0;
+        }
     }
 
     /** Hashes the position of an entry and some bytes. Never returns {@link #UNKNOWN}. */

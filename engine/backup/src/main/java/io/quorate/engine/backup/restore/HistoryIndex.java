@@ -166,7 +166,8 @@ public final class HistoryIndex {
         return stamps().mapToLong(target::valueOf).max().orElseThrow();
     }
 
-    private Stream<Stamp> stamps() {
+    /** Returns the stamps of the snapshots and of the ends of the extents. */
+    Stream<Stamp> stamps() {
         return Stream.concat(
                 snapshots.stream().map(Snapshot::stamp), extents.stream().map(Extent::last));
     }

@@ -6,6 +6,7 @@ import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.SegmentName;
 import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
@@ -54,6 +55,11 @@ final class LogChain implements AutoCloseable {
     private LogPoint point;
     private Stamp stamp;
 
+    /** A process that uploaded the last entry, and all entries since {@link #lastHandover}. */
+    private WriterId writer;
+
+    private Optional<Instant> lastHandover = Optional.empty();
+
     /** The object that the last entry came from. */
     private String lastObject;
 
@@ -81,6 +87,7 @@ final class LogChain implements AutoCloseable {
         this.startIndex = point.index();
         this.point = point;
         this.stamp = start.stamp();
+        this.writer = start.stamp().writer();
         this.lastObject = start.partsPath();
         for (Extent extent : index.extents()) {
             if (extent.last().index() > startIndex) unlistedExtents.add(extent);
@@ -130,6 +137,7 @@ final class LogChain implements AutoCloseable {
             lastIndex = Math.min(lastIndex, segment.name().lastIndex());
         }
         List<LogEntry> entries = commonEntries(Math.toIntExact(lastIndex - point.index()));
+        trackWriter();
         point = point.advance(entries);
         lastObject = open.getFirst().name().path();
         for (OpenSegment segment : open) {
@@ -138,6 +146,27 @@ final class LogChain implements AutoCloseable {
             }
         }
         return entries;
+    }
+
+    private void trackWriter() {
+        if (open.stream().anyMatch(segment -> segment.name().stamp().writer().equals(writer))) {
+            return;
+        }
+        OpenSegment next = open.getFirst();
+        writer = next.name().stamp().writer();
+        lastHandover =
+                next.segment().marks().stream()
+                        .filter(mark -> mark.index() > point.index())
+                        .findFirst()
+                        .map(mark -> mark.time());
+    }
+
+    /**
+     * Returns the time mark of the first entry after the last change of the uploading process, up
+     * to the entries that were returned last. Empty if the snapshot's writer uploaded them all.
+     */
+    Optional<Instant> lastHandover() {
+        return lastHandover;
     }
 
     /** Opens the segments that contain the next entry, and returns the index before the others. */

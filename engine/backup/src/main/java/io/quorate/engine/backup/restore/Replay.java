@@ -31,6 +31,9 @@ public final class Replay {
     private static final String LOADING = "loading snapshot";
     private static final String REPLAYING = "replaying log";
 
+    /** How long a member that has just started may still be applying old entries. */
+    private static final Duration CATCH_UP_TIME = Duration.ofSeconds(10);
+
     /**
      * What was restored.
      *
@@ -182,6 +185,19 @@ public final class Replay {
                                 .formatted(stamp.time(), stamp.revision()));
     }
 
+    /**
+     * Returns a warning if the first entry that is omitted may be older than its time mark. A
+     * process cannot know when the entries from before its start were first applied.
+     */
+    private Optional<String> describeLateMarks(LogChain chain, ScratchState state) {
+        if (!(target instanceof RestoreTarget.Time(var time))) return Optional.empty();
+        return chain.lastHandover()
+                .filter(handover -> time.isBefore(handover.plus(CATCH_UP_TIME)))
+                .map(handover ->
+                        "writes from before the target time may be missing: the log after revision %d was uploaded after a restart or a change of the uploading member, and is dated %s or later even if it is older; check the restored data, or use --to-revision"
+                                .formatted(state.revision(), handover));
+    }
+
     private Frozen replay(LogChain chain, ScratchState state) throws IOException {
         long maxIndex =
                 target instanceof RestoreTarget.Index ? target.value() : index.last().index();
@@ -195,7 +211,10 @@ public final class Replay {
                             ? chain.lastIndexAt(time)
                             : maxIndex;
             for (LogEntry entry : entries) {
-                if (entry.index() > lastIndex) return state.freeze();
+                if (entry.index() > lastIndex) {
+                    describeLateMarks(chain, state).ifPresent(notes::add);
+                    return state.freeze();
+                }
                 if (isAtTargetRevision(state)) {
                     Optional<Frozen> last = applyOrStop(entry, state);
                     if (last.isPresent()) return last.get();

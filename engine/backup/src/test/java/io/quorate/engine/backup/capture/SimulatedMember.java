@@ -9,6 +9,7 @@ import io.quorate.spi.storage.LogPosition;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -29,6 +30,7 @@ final class SimulatedMember implements BackupSource {
     boolean partitioned;
 
     boolean rejectsPuts;
+    boolean cannotReachStore;
     long catchUpEntries = 0;
     long maxLogEntries = Long.MAX_VALUE;
 
@@ -78,6 +80,7 @@ final class SimulatedMember implements BackupSource {
         @Override
         public Listing list(String directory) throws IOException {
             Listing listing = super.list(directory);
+            simulation.run(Duration.between(simulation.now(), simulation.listingsBlockedUntil));
             request();
             return listing;
         }
@@ -92,6 +95,7 @@ final class SimulatedMember implements BackupSource {
             simulation.maybeDelay();
             if (run != this
                     || simulation.outage
+                    || cannotReachStore
                     || simulation.chance(simulation.failureProbability)) {
                 throw new IOException("injected failure");
             }

@@ -39,6 +39,9 @@ final class Simulation {
     /** The probability that a request takes so long that the other members act meanwhile. */
     double slowProbability;
 
+    /** Listings do not return before this time. */
+    Instant listingsBlockedUntil = START;
+
     int openSnapshots;
 
     private final List<Runnable> backgroundTasks = new ArrayList<>();

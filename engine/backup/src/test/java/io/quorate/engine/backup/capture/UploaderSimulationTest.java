@@ -117,7 +117,10 @@ class UploaderSimulationTest {
                 member.down = false;
                 member.partitioned = false;
                 member.rejectsPuts = false;
+                member.maxLogEntries = Long.MAX_VALUE;
             }
+            // A follower that has lost its last request reports lag until the next one.
+            cluster.write();
         }
         // Every member must have seen the store since the last fault, or its report is stale.
         simulation.run(Duration.ofSeconds(15));

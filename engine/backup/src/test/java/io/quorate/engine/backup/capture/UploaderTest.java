@@ -196,6 +196,83 @@ class UploaderTest {
         assertEquals(2, settle().histories.size());
     }
 
+    /** Starts a clone that verifies the end of the history, and then loses the store. */
+    private SimulatedCluster startCloneThatLosesTheStore() {
+        load(ofSeconds(5));
+        settle();
+        SimulatedCluster clone = cluster.copyAt(cluster.lastIndex());
+        clone.members.forEach(member -> member.rejectsPuts = true);
+        simulation.run(ofSeconds(1));
+        for (SimulatedMember member : clone.members) {
+            member.rejectsPuts = false;
+            member.cannotReachStore = true;
+            member.maxLogEntries = 30;
+        }
+        return clone;
+    }
+
+    @Test
+    void cloneThatHasCompactedTheEndOfTheHistoryDoesNotAddItsSnapshot() {
+        SimulatedCluster clone = startCloneThatLosesTheStore();
+        clone.writeProbability = 1;
+        load(ofSeconds(2));
+        simulation.run(ofSeconds(20));
+        clone.writeProbability = 0;
+        clone.members.forEach(member -> member.maxLogEntries = Long.MAX_VALUE);
+        clone.write();
+        History original = simulation.check().histories.getFirst();
+        Set<String> before = Set.copyOf(simulation.store.objects.keySet());
+        cluster.members.forEach(member -> member.down = true);
+        clone.members.forEach(member -> member.cannotReachStore = false);
+        simulation.runUntil(clone::hasNoLag, ofSeconds(30));
+        BackupChecker backup = simulation.check();
+        assertEquals(2, backup.histories.size());
+        assertEquals(original, backup.histories.getFirst());
+        assertEquals(
+                before,
+                simulation.store.objects.headMap(backup.histories.getLast().path()).keySet());
+        assertEquals(1, clone.member(1).metric("gaps_total"));
+    }
+
+    @Test
+    void historyOfACloneThatEndsAtTheSameIndexIsNotMistakenForABackup() {
+        SimulatedCluster clone = startCloneThatLosesTheStore();
+        load(ofSeconds(3));
+        while (clone.lastIndex() < cluster.lastIndex()) clone.write();
+        simulation.run(ofSeconds(5));
+        for (SimulatedMember member : clone.members) {
+            member.installSnapshot();
+            member.cannotReachStore = false;
+            member.rejectsPuts = true;
+        }
+        simulation.run(ofSeconds(20));
+        clone.members.forEach(member -> assertTrue(member.metric("lag_seconds") > 19));
+        clone.members.forEach(member -> member.rejectsPuts = false);
+        simulation.runUntil(clone.member(1)::isBackedUp, ofSeconds(30));
+        assertTrue(simulation.check().canRestore(clone.state()));
+    }
+
+    @Test
+    void idleFollowerThatInstalledASnapshotDoesNotStartAHistory() {
+        settle();
+        cluster.member(2).partitioned = true;
+        cluster.member(2).cannotReachStore = true;
+        load(ofSeconds(3));
+        cluster.member(2).installSnapshot();
+        cluster.member(2).partitioned = false;
+        cluster.member(2).cannotReachStore = false;
+        simulation.run(ofMinutes(3));
+        cluster.write();
+        assertEquals(1, settle().histories.size());
+    }
+
+    @Test
+    void slowFirstListingDoesNotMakeFollowersStartHistories() {
+        simulation.listingsBlockedUntil = simulation.now().plusSeconds(20);
+        simulation.run(ofSeconds(30));
+        assertEquals(1, settle().histories.size());
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"/", "/manifest-", "/snapshot/000000000000001"})
     void lostSnapshotIsReplaced(String namePart) {

@@ -99,7 +99,7 @@ public final class OfflineBackups implements AutoCloseable {
         var writer = new RestoredMemberWriter(member, (message, fields) -> {});
         writer.checkDirectories();
         writer.checkPlugins(plugins);
-        HistoryIndex index = HistorySelector.select(list(), target);
+        HistoryIndex index = select(target);
         var replay = new Replay(catalog, readerOf(index.history()), index, target, progress);
         if (index.history().encrypted() && member.storage().decorator().isEmpty()) {
             throw new ConfigException(
@@ -136,7 +136,7 @@ public final class OfflineBackups implements AutoCloseable {
      */
     public Replay.Summary restoreToFile(RestoreTarget target, Path file, ProgressListener progress)
             throws IOException {
-        HistoryIndex index = HistorySelector.select(list(), target);
+        HistoryIndex index = select(target);
         var replay = new Replay(catalog, readerOf(index.history()), index, target, progress);
         try (var staging = new StagedSnapshotFile(file)) {
             Output output =
@@ -152,6 +152,10 @@ public final class OfflineBackups implements AutoCloseable {
                     staging.createWorkDirectory(),
                     output);
         }
+    }
+
+    private HistoryIndex select(RestoreTarget target) throws IOException {
+        return new HistorySelector(catalog, this::readerOf).select(list(), target);
     }
 
     private Replay.Summary run(
