@@ -1,6 +1,6 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.apply.LogSubscriber;
+import io.quorate.engine.node.raft.LogSubscriber;
 
 /** Notified when a member has to stop. */
 public interface NodeListener {

@@ -49,6 +49,10 @@ final class ClockIT {
                     "io/quorate/engine/server/offline/KeyTransformer",
                     // The console compares the members' clocks and writes to the audit log.
                     "io/quorate/engine/service/console/ConsoleRouter",
+                    // Backups are restored to, and expire at, an absolute time.
+                    "io/quorate/engine/backup/capture/ContinuousBackup",
+                    // The age of abandoned temporary files.
+                    "io/quorate/backend/backupfile/FileBackupStoreProvider",
                     // Certificate validity periods.
                     "io/quorate/api/tls/x509/GoTrustManager",
                     "io/quorate/api/tls/SelfSignedCertificates");

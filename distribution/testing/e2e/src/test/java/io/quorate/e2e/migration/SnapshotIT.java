@@ -262,7 +262,7 @@ class SnapshotIT {
     }
 
     /**
-     * Removes what only Quorate's etcdutl has, the {@code backup} command and the extra {@code
+     * Removes what only Quorate's etcdutl has, its additional commands and the extra {@code
      * migrate} flags, and normalizes the column widths that those flags change.
      */
     private static Exec.Result withoutExtensions(Exec.Result result) {
@@ -274,7 +274,7 @@ class SnapshotIT {
 
     private static String withoutExtensions(String help) {
         String flags = "into|no-ttl|plugins-dir|storage-\\w+|transformer|v2-keys|wal-dir";
-        return help.replaceAll("(?m)^ +(backup|rollback|--(" + flags + ")) .*\n", "")
+        return help.replaceAll("(?m)^ +(backups?|rollback|--(" + flags + ")) .*\n", "")
                 .replaceAll("(?m)^( +(-\\w, )?--\\S+( \\S+)?) {2,}", "$1   ");
     }
 

@@ -3,7 +3,7 @@ package io.quorate.engine.backup.capture;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
-import io.quorate.engine.node.apply.LogSubscriber;
+import io.quorate.engine.node.raft.LogSubscriber;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.RaftLog;

@@ -9,6 +9,7 @@ import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.EntryDecoder;
 import io.quorate.engine.node.lease.Lessor;
 import io.quorate.engine.node.maintenance.BackendQuota;
+import io.quorate.engine.node.raft.LogSubscriber;
 import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
 import io.quorate.engine.node.raft.RaftEvent;

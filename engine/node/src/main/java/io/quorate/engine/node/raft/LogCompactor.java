@@ -1,6 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.engine.node.apply.LogSubscriber;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.storage.RaftLogStorage;
 import io.quorate.spi.storage.LogPosition;

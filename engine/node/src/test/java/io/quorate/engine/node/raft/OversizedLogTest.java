@@ -2,8 +2,6 @@ package io.quorate.engine.node.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.engine.node.apply.LogSubscriber;
-
 import org.junit.jupiter.api.Test;
 
 /** Tests the compaction of a log whose catch-up entries exceed its size limit. */

@@ -2,7 +2,7 @@ package io.quorate.engine.server.lifecycle;
 
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
-import io.quorate.engine.node.apply.LogSubscriber;
+import io.quorate.engine.node.raft.LogSubscriber;
 import io.quorate.spi.storage.StorageException;
 
 import jakarta.inject.Inject;

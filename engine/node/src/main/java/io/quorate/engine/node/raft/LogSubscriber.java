@@ -1,4 +1,4 @@
-package io.quorate.engine.node.apply;
+package io.quorate.engine.node.raft;
 
 /**
  * A component that reads the applied entries from the log at its own pace, such as continuous
