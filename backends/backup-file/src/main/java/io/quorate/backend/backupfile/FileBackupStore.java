@@ -217,7 +217,7 @@ final class FileBackupStore implements BackupStore {
             for (Path child : stream) {
                 if (children.size() == maxChildren) {
                     throw new IOException(
-                            "it has more than %d entries, which need too much memory to list; give the backup a location of its own, or raise the memory limit"
+                            "it has more than %d entries, which need too much memory to list; use a dedicated location for backups, or raise the memory limit"
                                     .formatted(maxChildren));
                 }
                 children.add(child);

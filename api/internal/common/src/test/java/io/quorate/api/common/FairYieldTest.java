@@ -32,7 +32,7 @@ final class FairYieldTest {
                 }
                 assertTrue(computing.await(1, TimeUnit.MINUTES), "a computation was starved");
 
-                // Each platform thread submits to a queue of its own, as the JDK's pollers do.
+                // Each platform thread submits to a separate queue, as the JDK's pollers do.
                 for (int i = 0; i < 50; i++) {
                     var served = new CountDownLatch(1);
                     Thread.ofPlatform().start(() -> threads.execute(served::countDown)).join();

@@ -142,7 +142,7 @@ final class S3BackupStore implements BackupStore {
             children += Math.max(1, page.contents().size() + page.commonPrefixes().size());
             if (children > maxChildren) {
                 throw new IOException(
-                        "it has more than %d entries, which need too much memory to list; give the backup a location of its own, or raise the memory limit"
+                        "it has more than %d entries, which need too much memory to list; use a dedicated location for backups, or raise the memory limit"
                                 .formatted(maxChildren));
             }
             for (S3Object object : page.contents()) {

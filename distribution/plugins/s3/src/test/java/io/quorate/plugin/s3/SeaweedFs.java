@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
-/** A SeaweedFS server, which serves S3 over HTTP, and over HTTPS with a certificate of its own. */
+/** A SeaweedFS server for S3 over HTTP, and over HTTPS with a self-signed certificate. */
 public final class SeaweedFs implements AutoCloseable {
     public static final String ACCESS_KEY = "test-access-key";
     public static final String SECRET_KEY = "test-secret-key";
