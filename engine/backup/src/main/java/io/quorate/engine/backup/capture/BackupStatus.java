@@ -42,7 +42,7 @@ final class BackupStatus {
         this.gaps =
                 registry.counter(
                         "quorate_backup_gaps_total",
-                        "The number of snapshots that this member started after log entries were compacted without a backup.");
+                        "The number of times that this member found revisions to be missing from the backup, because they were compacted before their upload or lost from the store.");
         registry.gauge(
                 "quorate_backup_lag_seconds",
                 "The age of the oldest applied entry that is not known to be restorable from the backup store.",
@@ -136,5 +136,11 @@ final class BackupStatus {
 
     void onGap() {
         gaps.increment();
+    }
+
+    /** Records that nothing is known to be restorable until there is a new snapshot. */
+    void onObjectsLost() {
+        onGap();
+        onNoHistory();
     }
 }

@@ -19,6 +19,9 @@ final class HeadReader {
     /** Whether a completed snapshot has all its parts. That listing can be long. */
     private final Map<Generation, Boolean> hasAllParts = new HashMap<>();
 
+    /** The last generation whose log was found to have a hole. */
+    private Optional<Generation> withMissingSegment = Optional.empty();
+
     HeadReader(Catalog catalog) {
         this.catalog = catalog;
     }
@@ -26,6 +29,21 @@ final class HeadReader {
     /** Makes the next read check again that the snapshot's parts exist. */
     void invalidate() {
         hasAllParts.clear();
+    }
+
+    /** Stops counting on a generation's snapshot, and on earlier ones, to restore the end. */
+    void onMissingSegment(Generation generation) {
+        withMissingSegment = Optional.of(generation);
+    }
+
+    /** Returns whether a snapshot is complete, and its log is not known to have a hole. */
+    boolean isUsable(Generation generation) throws IOException {
+        return !hasMissingSegment(generation)
+                && isComplete(generation, catalog.contents(generation));
+    }
+
+    private boolean hasMissingSegment(Generation generation) {
+        return withMissingSegment.filter(generation::equals).isPresent();
     }
 
     /** Returns the head of a history, or empty if it has no objects. */
@@ -39,7 +57,7 @@ final class HeadReader {
             return Optional.of(
                     new Head(
                             newest,
-                            complete
+                            complete && !hasMissingSegment(newest)
                                     ? Optional.of(newest)
                                     : findSnapshot(generations.subList(0, i + 1)),
                             complete ? 0 : catalog.parts(newest).size(),
@@ -51,6 +69,7 @@ final class HeadReader {
     /** Returns the newest complete snapshot from which the log continues to the last generation. */
     private Optional<Generation> findSnapshot(List<Generation> generations) throws IOException {
         for (Generation generation : generations.reversed()) {
+            if (hasMissingSegment(generation)) break;
             Catalog.Contents contents = catalog.contents(generation);
             if (contents.isEmpty()) continue;
             if (isComplete(generation, contents)) return Optional.of(generation);

@@ -47,12 +47,13 @@ final class HistoryMatcher {
 
     HistoryMatcher(
             Catalog catalog,
+            HeadReader heads,
             BackupSource source,
             LongSupplier appliedIndex,
             WriterId self,
             boolean encrypts) {
         this.catalog = catalog;
-        this.heads = new HeadReader(catalog);
+        this.heads = heads;
         this.source = source;
         this.appliedIndex = appliedIndex;
         this.self = self;

@@ -102,6 +102,7 @@ final class Uploader {
     private final WriterId self;
     private final Duration takeoverDelay;
     private final HistoryMatcher matcher;
+    private final LossDetector lossDetector;
     private final SnapshotSchedule schedule;
     private final BackgroundJob snapshotJob;
     private final BackgroundJob retentionJob;
@@ -144,9 +145,12 @@ final class Uploader {
         this.self = new WriterId(source.memberId(), environment.random().nextLong());
         this.takeoverDelay =
                 TAKEOVER_DELAY.plusNanos(environment.random().nextLong(TAKEOVER_SPREAD.toNanos()));
+        var catalog = new Catalog(store);
+        var heads = new HeadReader(catalog);
         this.matcher =
                 new HistoryMatcher(
-                        new Catalog(store), source, times::appliedIndex, self, writer.encrypts());
+                        catalog, heads, source, times::appliedIndex, self, writer.encrypts());
+        this.lossDetector = new LossDetector(catalog, heads, status, environment);
         this.schedule =
                 new SnapshotSchedule(policy.snapshotInterval(), environment, self.memberId());
         this.snapshotJob = new BackgroundJob(environment);
@@ -172,6 +176,7 @@ final class Uploader {
                 sinceListing.expire();
                 sinceRetention.expire();
             }
+            if (lossDetector.pollMissingSegment()) sinceListing.expire();
             Task task = nextTask();
             boolean isOwnTurn = isOwnTurn(task);
             if (isOwnTurn && task == Task.NEW_HISTORY) sinceAudit.expire();
@@ -181,7 +186,7 @@ final class Uploader {
                 isOwnTurn = isOwnTurn(task);
             }
             // Before the upload, which fails if the store is full.
-            if (isOwnTurn || isLeader() || status.isUploading()) applyRetentionIfDue();
+            if (isOwnTurn || isLeader() || status.isUploading()) startMaintenanceIfDue();
             if (isOwnTurn) perform(task);
             else if (task == Task.NONE) waiting.restart();
         } catch (IOException | RuntimeException e) {
@@ -276,6 +281,7 @@ final class Uploader {
     private void list() throws IOException {
         boolean isAudit = sinceAudit.hasElapsed(AUDIT_INTERVAL);
         Match listed = isAudit ? matcher.search() : matcher.update(match);
+        lossDetector.onListed(listed);
         if (isAudit) sinceAudit.restart();
         sinceListing.restart();
         // The first request can take seconds on all members alike, while a plugin loads its client.
@@ -461,12 +467,11 @@ final class Uploader {
                         && previous.head().index() < generation.stamp().index());
     }
 
-    private void applyRetentionIfDue() {
+    private void startMaintenanceIfDue() {
+        if (stopping || !(match instanceof Match.Verified(Head head, var _))) return;
+        lossDetector.scanIfDue(head);
         var _ = retentionJob.pollFinished();
-        if (match instanceof Match.Verified(Head head, var _)
-                && sinceRetention.hasElapsed(RETENTION_INTERVAL)
-                && !retentionJob.isBusy()
-                && !stopping) {
+        if (sinceRetention.hasElapsed(RETENTION_INTERVAL) && !retentionJob.isBusy()) {
             sinceRetention.restart();
             Instant now = environment.wallClock().instant();
             retentionJob.start(() -> new Retention(store).apply(head.history(), policy, now));

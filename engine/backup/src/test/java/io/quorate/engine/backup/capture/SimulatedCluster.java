@@ -104,6 +104,11 @@ final class SimulatedCluster {
         return members.stream().allMatch(member -> !member.hasBackup || member.isBackedUp());
     }
 
+    /** Returns the sum of the members' gap counters. */
+    double gapsReported() {
+        return members.stream().mapToDouble(member -> member.metric("gaps_total")).sum();
+    }
+
     List<Long> uploaders() {
         return members.stream()
                 .filter(SimulatedMember::isUploading)

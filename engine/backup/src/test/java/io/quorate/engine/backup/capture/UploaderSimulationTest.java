@@ -35,6 +35,7 @@ class UploaderSimulationTest {
             BackupChecker backup = recover(simulation);
             assertEquals(1, backup.histories.size());
             assertEquals(0, backup.gaps());
+            assertEquals(0, cluster.gapsReported());
             Instant cutoff = simulation.now().minus(RETENTION);
             backup.assertRestorableSince(cluster, cutoff.isAfter(start) ? cutoff : start);
         });
@@ -50,6 +51,24 @@ class UploaderSimulationTest {
                 else injectDestructiveFault(simulation, cluster);
                 pause(simulation);
                 if (i % 10 == 9) simulation.check();
+            }
+            recover(simulation);
+        });
+    }
+
+    @Test
+    void latestStateBecomesRestorableAfterObjectsAreDeleted() {
+        forEachSeed(simulation -> {
+            simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+            SimulatedCluster cluster = simulation.addCluster(3);
+            simulation.runUntil(cluster::hasNoLag, Duration.ofSeconds(10));
+            for (int i = 0; i < FAULTS / 2; i++) {
+                injectTransientFault(simulation, cluster);
+                pause(simulation);
+                List<String> names = List.copyOf(simulation.store.objects.keySet());
+                if (!names.isEmpty() && simulation.chance(0.3)) {
+                    simulation.store.objects.remove(pick(simulation, names));
+                }
             }
             recover(simulation);
         });
@@ -122,8 +141,8 @@ class UploaderSimulationTest {
             // A follower that has lost its last request reports lag until the next one.
             cluster.write();
         }
-        // Every member must have seen the store since the last fault, or its report is stale.
-        simulation.run(Duration.ofSeconds(15));
+        // The store must have been scanned since the last fault, or the reports are stale.
+        simulation.run(Duration.ofSeconds(75));
         simulation.runUntil(
                 () ->
                         simulation.openSnapshots == 0

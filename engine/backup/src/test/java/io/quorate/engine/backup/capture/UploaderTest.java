@@ -13,6 +13,7 @@ import io.quorate.engine.backup.catalog.SegmentName;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
@@ -45,6 +46,7 @@ class UploaderTest {
         BackupChecker backup = settle();
         assertEquals(List.of(1L), cluster.uploaders());
         assertEquals(4, backup.generations.size());
+        assertEquals(0, cluster.gapsReported());
         long next = backup.generations.getFirst().stamp().index() + 1;
         for (SegmentName segment : backup.segments) {
             assertEquals(next, segment.firstIndex());
@@ -275,13 +277,52 @@ class UploaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/", "/manifest-", "/snapshot/000000000000001"})
-    void lostSnapshotIsReplaced(String namePart) {
+    void lostSnapshotIsReportedAndReplaced(String namePart) {
         simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
         load(ofSeconds(5));
         settle();
         assertTrue(simulation.store.objects.keySet().removeIf(name -> name.contains(namePart)));
         load(ofSeconds(12));
         assertTrue(simulation.check().canRestore(cluster.state(cluster.lastIndex() - 10)));
+        assertTrue(cluster.gapsReported() > 0);
+    }
+
+    /** The log has three directories. The segments are at their edges and in their middle. */
+    @ParameterizedTest
+    @CsvSource({"0, 1", "60, 1", "127, 1", "128, 1", "128, 128", "256, 1", "280, 1", "0, 290"})
+    void lostSegmentsAreReportedAndFollowedByOneSnapshot(int first, int count) {
+        simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        load(ofSeconds(150));
+        for (SegmentName segment : settle().segments.subList(first, first + count)) {
+            simulation.store.objects.remove(segment.path());
+        }
+        assertFalse(simulation.check().canRestore(cluster.state()));
+        simulation.runUntil(() -> simulation.check().canRestore(cluster.state()), ofSeconds(65));
+        load(ofMinutes(3));
+        assertEquals(2, settle().generations.size());
+        assertEquals(1, cluster.gapsReported());
+    }
+
+    @Test
+    void lostSegmentCountsAsLagUntilThereIsANewSnapshot() {
+        simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        load(ofSeconds(10));
+        simulation.store.objects.remove(settle().segments.get(3).path());
+        cluster.members.forEach(member -> member.rejectsPuts = true);
+        simulation.run(ofMinutes(3));
+        assertTrue(cluster.member(1).metric("lag_seconds") > 110);
+        assertEquals(0, cluster.member(1).metric("last_revision"));
+        cluster.members.forEach(member -> member.rejectsPuts = false);
+        settle();
+    }
+
+    @Test
+    void lostLastSegmentIsUploadedAgain() {
+        cluster.members.forEach(member -> member.catchUpEntries = 500);
+        load(ofSeconds(10));
+        simulation.store.objects.remove(settle().segments.getLast().path());
+        simulation.run(ofSeconds(15));
+        assertEquals(1, settle().generations.size());
     }
 
     @Test
