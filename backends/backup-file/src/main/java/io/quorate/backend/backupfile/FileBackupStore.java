@@ -1,6 +1,7 @@
 package io.quorate.backend.backupfile;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.Listing;
@@ -12,11 +13,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -225,7 +229,7 @@ final class FileBackupStore implements BackupStore {
         } catch (NoSuchFileException e) {
             return List.of();
         } catch (DirectoryIteratorException e) {
-            throw new IOException(e.getMessage(), e);
+            throw requireNonNull(e.getCause());
         }
         return children;
     }
@@ -263,13 +267,28 @@ final class FileBackupStore implements BackupStore {
                 content, offset, Math.min(MAX_TRANSFER_BYTES, content.length - offset));
     }
 
-    private static IOException failure(String operation, Path path, IOException e) {
-        String reason =
-                switch (e) {
-                    case AccessDeniedException _ -> e.getMessage() + ": permission denied";
-                    case NoSuchFileException _ -> e.getMessage() + ": no such file or directory";
-                    default -> e.getMessage() == null ? e.toString() : e.getMessage();
-                };
+    /** Returns an exception that names the operation, the path and the cause. */
+    static IOException failure(String operation, Path path, IOException e) {
+        String reason = requireNonNullElse(e.getMessage(), e.toString());
+        if (e instanceof FileSystemException cause) {
+            reason = describe(cause);
+            // The file that failed may be a parent directory or a temporary file.
+            String file = cause.getFile();
+            if (file != null && !file.equals(path.toString())) reason = file + ": " + reason;
+        }
         return new IOException("cannot " + operation + " " + path + ": " + reason, e);
+    }
+
+    /** For the most common errors, the JDK states the cause only by the type of the exception. */
+    private static String describe(FileSystemException e) {
+        return switch (e) {
+            case AccessDeniedException _ ->
+                    "permission denied; check the owner and the mode of it and its parent directories";
+            case NotDirectoryException _ -> "not a directory; check the backup URL and the mount";
+            case NoSuchFileException _ -> "no such file or directory; check the mount";
+            case FileAlreadyExistsException _ -> "file exists";
+            case DirectoryNotEmptyException _ -> "directory not empty";
+            default -> requireNonNullElse(e.getReason(), e.getClass().getSimpleName());
+        };
     }
 }

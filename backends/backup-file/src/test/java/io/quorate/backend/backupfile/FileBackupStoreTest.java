@@ -11,12 +11,19 @@ import io.quorate.spi.backup.Listing;
 import io.quorate.spi.backup.tck.BackupStoreContract;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.URI;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemLoopException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,6 +31,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -161,6 +169,50 @@ class FileBackupStoreTest extends BackupStoreContract {
         }
         assertEquals(List.of(), store().list("").directories());
         assertThrows(IOException.class, () -> store().get("huge"));
+    }
+
+    @Test
+    void everyOperationStatesWhyALocationIsUnusable() throws IOException {
+        Path file = Files.createFile(directory.resolve("file"));
+        Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
+        Map.of(
+                        file,
+                        "not a directory",
+                        file.resolve("below"),
+                        "not a directory",
+                        loop,
+                        "symbolic links")
+                .forEach((root, cause) -> {
+                    var store = new FileBackupStore(root, 0, InstantSource.system());
+                    for (Executable operation :
+                            List.<Executable>of(
+                                    () -> store.list(""),
+                                    () -> store.list("d"),
+                                    () -> store.get("object"),
+                                    () -> store.put("object", CONTENT),
+                                    () -> store.delete("object"))) {
+                        Exception e = assertThrows(IOException.class, operation);
+                        assertTrue(
+                                e.getMessage().toLowerCase(Locale.ROOT).contains(cause),
+                                e::toString);
+                    }
+                });
+    }
+
+    @Test
+    void causeIsStatedIfTheJdkNamesOnlyTheFile() {
+        Map.of(
+                        new AccessDeniedException("/b"), "permission denied",
+                        new NoSuchFileException("/b"), "no such file or directory",
+                        new NotDirectoryException("/b"), "not a directory",
+                        new FileAlreadyExistsException("/b"), "file exists",
+                        new DirectoryNotEmptyException("/b"), "directory not empty",
+                        new FileSystemLoopException("/b"), "FileSystemLoopException",
+                        new AccessDeniedException("/b/.tmp"), "/b/.tmp: permission denied")
+                .forEach((error, cause) -> {
+                    Exception e = FileBackupStore.failure("list", Path.of("/b"), error);
+                    assertTrue(e.getMessage().startsWith("cannot list /b: " + cause), e::toString);
+                });
     }
 
     @Test

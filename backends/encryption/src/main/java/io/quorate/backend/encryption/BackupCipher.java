@@ -119,7 +119,7 @@ final class BackupCipher implements BackupDecorator {
 
     private StorageException missingKey(String name, String id) {
         return new StorageException.IncompatibleFormatException(
-                "backup object %s is encrypted with key %s, but %s has only the keys %s; add the missing key to that file, after the first key"
+                "backup object %s is encrypted with key %s, but %s has only the keys %s; add the missing key to that file, after the first key, or name another file with --storage-setting=encryption.key-file=FILE"
                         .formatted(name, id, keys.path(), keys.ids()));
     }
 

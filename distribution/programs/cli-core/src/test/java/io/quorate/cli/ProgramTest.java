@@ -136,7 +136,7 @@ final class ProgramTest {
                                         + " strconv.ParseBool: parsing \"maybe\": invalid syntax",
                         "put --timeout 5",
                                 "invalid argument \"5\" for \"--timeout\" flag: time: missing unit"
-                                        + " in duration \"5\"")
+                                        + " in duration \"5\"; expected a duration with the units ns, us, ms, s, m or h, such as 30s or 1h30m")
                 .forEach((line, message) -> {
                     assertEquals(1, run(line.split(" ")));
                     assertEquals("Error: " + message, err().lines().findFirst().orElseThrow());

@@ -52,6 +52,24 @@ class LauncherProcessIT {
         assertEquals(1, awaitExitCode(process));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"--data-dir", "--wal-dir"})
+    void backupInsideTheMembersDataIsRejected(String flag) throws Exception {
+        Process process =
+                startEtcd(
+                        flag + "=member-data",
+                        "--backup-url=" + directory.resolve("member-data/backups").toUri(),
+                        "--listen-peer-urls=http://127.0.0.1:0",
+                        "--listen-client-urls=http://127.0.0.1:0",
+                        "--advertise-client-urls=http://127.0.0.1:2379");
+        try {
+            assertTrue(awaitLogLine(process, "is inside the member's data"));
+            assertEquals(1, awaitExitCode(process));
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
     private Process startEtcd(String... arguments) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -105,7 +105,7 @@ class LauncherTest {
                 "--log-format zzz | unknown log format: zzz, supported values json, console",
                 "--auto-compaction-mode zzz | unknown auto-compaction-mode \\\"zzz\\\"",
                 "--auto-compaction-retention 5x | error parsing CompactionRetention: time: invalid"
-                        + " duration \\\"5x\\\"",
+                        + " duration \\\"5x\\\"; expected a duration with the units ns, us, ms, s, m or h, such as 30s or 1h30m",
                 "--auto-compaction-retention -5m | --auto-compaction-retention must be >=0 (set to"
                         + " -5m)",
                 "--discovery-token x | both --discovery-token and --discovery-endpoints must be"

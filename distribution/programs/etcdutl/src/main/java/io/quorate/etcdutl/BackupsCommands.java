@@ -131,31 +131,37 @@ final class BackupsCommands {
                     "history %s reached revision %d, but its end is not restorable; \"etcdutl backups verify\" shows why"
                             .formatted(id, index.last().revision()));
         }
-        return new Report(index, ranges, List.of(), warnings);
+        return new Report(index, ranges, List.of(), warnings, Optional.empty());
     }
 
     private void verify(Invocation invocation) {
         BackupsPrinter printer = BackupsPrinter.of(invocation);
         List<Report> reports = run(invocation, OfflineBackups::verify);
         printer.print(reports);
-        List<String> damage =
-                reports.stream()
-                        .filter(report -> !report.problems().isEmpty())
-                        .map(BackupsCommands::describeDamage)
-                        .toList();
-        if (!damage.isEmpty()) throw Etcdutl.errorExit(String.join("\n", damage));
+        List<String> failures = new ArrayList<>();
+        for (Report report : reports) {
+            if (!report.problems().isEmpty()) failures.add(describeDamage(report));
+            report.unreadable()
+                    .ifPresent(problem ->
+                            failures.add(
+                                    "history %s cannot be verified completely: %s; then repeat the verification (that object is intact)"
+                                            .formatted(report.index().history().id(), problem)));
+        }
+        if (!failures.isEmpty()) throw Etcdutl.errorExit(String.join("\n", failures));
         printer.note("No damage found");
     }
 
     private static String describeDamage(Report report) {
-        return "history %s failed verification: %s; %s"
-                .formatted(
-                        report.index().history().id(),
-                        report.problems().getFirst(),
-                        report.ranges().isEmpty()
-                                ? "no revision is restorable"
-                                : "the last restorable revision is "
-                                        + report.ranges().getLast().lastRevision());
+        String damage =
+                "history %s failed verification: %s"
+                        .formatted(report.index().history().id(), report.problems().getFirst());
+        // What is restorable is not known until all objects can be read.
+        if (report.unreadable().isPresent()) return damage;
+        return damage
+                + (report.ranges().isEmpty()
+                        ? "; no revision is restorable"
+                        : "; the last restorable revision is "
+                                + report.ranges().getLast().lastRevision());
     }
 
     private void restore(Invocation invocation) {

@@ -107,7 +107,9 @@ record BackupsPrinter(Terminal terminal, OutputFormat format) {
         report.problems().forEach(json::value);
         json.endArray().name("warnings").beginArray();
         report.warnings().forEach(json::value);
-        json.endArray().endObject();
+        json.endArray();
+        report.unreadable().ifPresent(problem -> json.name("unreadable").value(problem));
+        json.endObject();
     }
 
     /** Prints what was restored. */

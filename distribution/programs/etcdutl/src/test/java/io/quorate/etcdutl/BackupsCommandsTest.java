@@ -4,6 +4,7 @@ import static io.quorate.etcdutl.RecordedLog.LAST_INDEX;
 import static io.quorate.etcdutl.RecordedLog.time;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -14,14 +15,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.cli.terminal.Terminal;
+import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.Generation.Origin;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.catalog.Stamp;
 import io.quorate.engine.backup.catalog.WriterId;
+import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.BackupWriter;
+import io.quorate.engine.backup.restore.HistoryIndex;
 import io.quorate.engine.backup.restore.RestoreTarget;
+import io.quorate.engine.backup.restore.Verifier;
 import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.offline.OfflineBackups;
@@ -42,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -50,6 +56,7 @@ import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -452,12 +459,10 @@ class BackupsCommandsTest {
         String dataDir = "--data-dir=" + outputs.resolve("data");
         assertContains(succeed(backups("list")).out(), "encrypted");
         assertFails(backups("verify"), "is encrypted", "encryption.key-file=FILE");
-        assertFails(backups("verify", wrongKey), "key");
+        assertAsksForKey(backups("verify", wrongKey));
         assertFails(backups("restore", dataDir), "is encrypted");
         assertFails(backups("restore", dataDir, key), "--storage-decorator=none");
-        Run run = backups("restore", dataDir, wrongKey, "--storage-decorator=encryption");
-        assertFails(run, "key");
-        assertFalse(run.err().contains("corrupt"), run::toString);
+        assertAsksForKey(backups("restore", dataDir, wrongKey, "--storage-decorator=encryption"));
         assertEquals(List.of(), names(outputs));
         succeed(backups("verify", key));
         assertContains(assertRestores(LAST_INDEX, key).err(), "is not encrypted");
@@ -485,6 +490,75 @@ class BackupsCommandsTest {
         }
         succeed(backups("restore", dataDir, key, "--storage-decorator=none"));
         assertTrue(hasPlaintext(outputs));
+    }
+
+    @Test
+    void missingKeyOfOneMemberIsNotDamage() throws IOException {
+        TestBackup first = encryptedWith(1);
+        TestBackup second = encryptedWith(2);
+        ManifestName snapshot = first.snapshot(2, Origin.FIRST);
+        String early = first.segment(snapshot, 3, 12);
+        second.segment(snapshot, 13, 20);
+        first.segment(snapshot, 21, 25);
+        String key = "--storage-setting=encryption.key-file=" + keyFile(1);
+        assertAsksForKey(restoreToFile(key));
+        assertAsksForKey(restoreToFile(key, "--to-time=" + time(22)));
+        assertAsksForKey(backups("verify", key));
+        assertContains(
+                backups("verify", key, "-w=json").out(),
+                "\"lastIndex\":12}],\"problems\":[]",
+                "\"unreadable\"");
+        assertRestores(12, key, "--to-index=12");
+
+        // Another copy replaces the segment, but nothing replaces a snapshot after a gap.
+        first.segment(snapshot, 13, 22);
+        assertContains(assertRestores(25, key).err(), "Warning: ", "has only the keys");
+        first.segment(second.snapshot(30, Origin.GAP), 31, LAST_INDEX);
+        assertAsksForKey(restoreToFile(key));
+        assertAsksForKey(backups("verify", key));
+
+        inflict(Damage.FLIPPED_BIT, early);
+        assertFails(
+                restoreToFile(key, "--to-index=25"), early + " is corrupt", "use --to-revision=2");
+        assertFails(restoreToFile(key), early + " is corrupt", "has only the keys");
+        Run verify = backups("verify", key);
+        assertFails(verify, early + " is corrupt", "has only the keys");
+        assertFalse(verify.err().contains("restorable"), verify::toString);
+
+        Files.writeString(
+                Path.of(keyFile(1)),
+                "\n" + Files.readString(Path.of(keyFile(2))),
+                StandardOpenOption.APPEND);
+        assertRestores(LAST_INDEX, key);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"verifying snapshots", "verifying log"})
+    void generationThatExpiresDuringVerifyIsNotDamage(String phase) throws IOException {
+        // More segments than are downloaded ahead, and a snapshot that is read after the deletion.
+        ManifestName first = backup.snapshot(2, Origin.FIRST);
+        ManifestName second = backup.snapshot(25, Origin.CONTINUATION);
+        for (int i = 3; i <= 30; i++) backup.segment(i <= 25 ? first : second, i, i);
+        backup.segment(backup.snapshot(30, Origin.CONTINUATION), 31, LAST_INDEX);
+        var catalog = new Catalog(store);
+        Verifier.Report report =
+                Verifier.verify(
+                        catalog,
+                        new BackupReader(store, Optional.empty()),
+                        HistoryIndex.list(catalog, Optional.empty()).getFirst(),
+                        (current, fraction) -> {
+                            for (ManifestName expired : List.of(first, second)) {
+                                Path path = root.resolve(expired.generation().path());
+                                if (current.equals(phase)) {
+                                    assertDoesNotThrow(() -> DurableFiles.deleteTree(path));
+                                }
+                            }
+                        });
+        assertEquals(List.of(), report.problems());
+        assertContains(report.warnings().getFirst(), "expired during the verification");
+        assertEquals(
+                List.of(30L),
+                report.ranges().stream().map(range -> range.first().index()).toList());
     }
 
     @Test
@@ -558,6 +632,20 @@ class BackupsCommandsTest {
             long id, long clusterId, int createdAt, Optional<BackupDecorator> decorator) {
         var history = new History(time(createdAt), clusterId, id, decorator.isPresent());
         return new TestBackup(new BackupWriter(store, decorator), history, log, 1, false);
+    }
+
+    /** Returns a writer of an encrypted history, as a member with its own key. */
+    private TestBackup encryptedWith(int seed) throws IOException {
+        var settings = Map.of("encryption", Map.of("key-file", keyFile(seed)));
+        BackupDecorator decorator = BackupPlugins.decorator(PLUGINS, "encryption", settings);
+        return history(0xa, 7, 0, Optional.of(decorator)).as(seed, log);
+    }
+
+    private static void assertAsksForKey(Run run) {
+        assertFails(run, "missing key", "--storage-setting=encryption.key-file=FILE", "is intact");
+        for (String misleading : List.of("Damaged", "corrupt", "restorable", "--to-revision")) {
+            assertFalse((run.out() + run.err()).contains(misleading), run::toString);
+        }
     }
 
     /** Damages an object, and returns its previous content. */

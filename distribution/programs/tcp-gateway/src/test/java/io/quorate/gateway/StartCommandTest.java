@@ -51,7 +51,7 @@ class StartCommandTest {
                         + " nowhere.invalid",
                 "gateway start --retry-delay=-1s | --retry-delay must not be negative",
                 "gateway start --retry-delay=x | invalid argument \"x\" for \"--retry-delay\" flag:"
-                        + " time: invalid duration \"x\"",
+                        + " time: invalid duration \"x\"; expected a duration with the units ns, us, ms, s, m or h, such as 30s or 1h30m",
             })
     @Tag("SD-43")
     void invalidFlagsAreReported(String commandLine, String message) {

@@ -148,7 +148,8 @@ public final class EtcdServer implements AutoCloseable {
      */
     public static EtcdServer start(ServerConfig config) {
         ServerComponent component = ServerComponent.create(config);
-        ResourceLimits.check(config, component.memory());
+        StartException.runWrappingConfigErrors(
+                () -> ResourceLimits.check(config, component.memory()));
         MemberLayout layout = MemberLayout.of(config);
         try (var _ = StartException.wrapConfigErrors(() -> MemberLock.await(layout))) {
             return start(config, component);

@@ -38,7 +38,7 @@ public final class HeapGuard {
         throw new StorageException.FatalException(
                 "not enough memory for this data: the key index, leases, users and v2 keys do not"
                         + " fit"
-                        + " in a heap of %d MiB; raise the container's memory limit or --memory-limit"
+                        + " in a heap of %d MiB; raise the container's memory limit or --memory-limit (for etcdutl, -Xmx in QUORATE_JAVA_OPTS)"
                                 .formatted(Runtime.getRuntime().maxMemory() >> 20),
                 null);
     }

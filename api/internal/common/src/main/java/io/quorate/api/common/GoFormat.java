@@ -142,6 +142,19 @@ public final class GoFormat {
         return negative ? duration.negated() : duration;
     }
 
+    /**
+     * Returns what to write instead of a text that {@link #parseDuration} rejects, for appending to
+     * Go's message. For whole days or weeks, the example is the same duration in hours.
+     */
+    public static String durationAdvice(String text) {
+        String example = "30s or 1h30m";
+        if (text.matches("[0-9]{1,4}[dw]")) {
+            int count = Integer.parseInt(text, 0, text.length() - 1, 10);
+            example = count * (text.endsWith("d") ? 24 : 168) + "h for " + text;
+        }
+        return "expected a duration with the units ns, us, ms, s, m or h, such as " + example;
+    }
+
     private static BigInteger nanosPerUnit(String unit, String text) {
         return BigInteger.valueOf(
                 switch (Latin1Strings.decodeUtf8(unit)) {

@@ -105,8 +105,9 @@ public final class Registry {
     private Page list(Store store, String service) {
         Page page = store.list(prefixOf(service), "", Store.MAX_PAGE_KEYS);
         if (page.more()) {
+            // Clients would retry RESOURCE_EXHAUSTED, which cannot help.
             throw new StoreException(
-                    StoreException.Code.RESOURCE_EXHAUSTED,
+                    StoreException.Code.FAILED_PRECONDITION,
                     "the service has more than %d instances; split it, or read its keys with the KV API"
                             .formatted(Store.MAX_PAGE_KEYS));
         }

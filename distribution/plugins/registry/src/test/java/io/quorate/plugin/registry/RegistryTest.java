@@ -63,6 +63,23 @@ class RegistryTest extends ServiceContract {
     }
 
     @Test
+    void serviceWithTooManyInstancesFailsWithAStatusThatIsNotRetried() {
+        for (int i = 0; i < Store.MAX_PAGE_KEYS; i++) {
+            registry.register(store, "web", "i" + i, "host:80", 30);
+        }
+        assertEquals(Store.MAX_PAGE_KEYS, registry.resolve(store, "web").size());
+        registry.register(store, "web", "extra", "host:80", 30);
+        for (Runnable request :
+                List.<Runnable>of(
+                        () -> registry.resolve(store, "web"),
+                        () -> registry.watch(store, "web", response -> {}, error -> {}))) {
+            assertEquals(
+                    StoreException.Code.FAILED_PRECONDITION,
+                    assertThrows(StoreException.class, request::run).code());
+        }
+    }
+
+    @Test
     void invalidRequestsWriteNothing() {
         for (Runnable request :
                 List.<Runnable>of(

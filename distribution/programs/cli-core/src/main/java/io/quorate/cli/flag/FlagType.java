@@ -1,6 +1,7 @@
 package io.quorate.cli.flag;
 
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.InvalidValueException;
 
 import java.util.List;
 
@@ -36,9 +37,17 @@ public enum FlagType {
             case BOOL -> String.valueOf(GoFormat.parseBool(text));
             case INT -> String.valueOf(GoFormat.parseInt(text, 0));
             case UINT -> Long.toUnsignedString(GoFormat.parseUint(text, 0));
-            case DURATION -> GoFormat.formatDuration(GoFormat.parseDuration(text));
+            case DURATION -> canonicalizeDuration(text);
             case STRINGS -> "[" + String.join(",", Csv.parse(text)) + "]";
         };
+    }
+
+    private static String canonicalizeDuration(String text) {
+        try {
+            return GoFormat.formatDuration(GoFormat.parseDuration(text));
+        } catch (InvalidValueException e) {
+            throw new InvalidValueException(e.getMessage() + "; " + GoFormat.durationAdvice(text));
+        }
     }
 
     /**

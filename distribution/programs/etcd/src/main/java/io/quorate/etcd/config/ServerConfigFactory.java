@@ -1,5 +1,6 @@
 package io.quorate.etcd.config;
 
+import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
@@ -626,7 +627,8 @@ public final class ServerConfigFactory {
             throw new ConfigException(
                     "error parsing CompactionRetention: time: invalid duration \""
                             + retention
-                            + "\"",
+                            + "\"; "
+                            + GoFormat.durationAdvice(retention),
                     e);
         }
         if (period.isNegative()) {

@@ -171,7 +171,10 @@ public record ServerFlag(
         }
     }
 
-    /** Value types. Each rejects invalid input with the same message as Go or etcd. */
+    /**
+     * Value types. Each rejects invalid input with the message of Go or etcd, or one that starts
+     * with it.
+     */
     public enum Type {
         STRING("string"),
         PASSWORD("string"),
@@ -203,15 +206,25 @@ public record ServerFlag(
         SIZE("size such as 512MiB or 2GiB") {
             @Override
             String canonicalize(String text) {
-                return String.valueOf(MemorySizes.parse(text));
+                long bytes = MemorySizes.parse(text);
+                // No flag accepts so little, so a bare number lacks its unit.
+                if (bytes == 0 || bytes >= 1 << 20) return String.valueOf(bytes);
+                throw new InvalidValueException(
+                        text.equals(String.valueOf(bytes))
+                                ? "the unit is missing, so this is %1$s bytes; write %1$s%2$s"
+                                        .formatted(text, bytes < 128 ? "GiB" : "MiB")
+                                : "too small; write a size such as 512MiB");
             }
         },
         DURATION("duration such as 100ms, 5s, 1h") {
             @Override
             String canonicalize(String text) {
-                return text.isEmpty()
-                        ? "0s"
-                        : parseWithShortError(() -> GoDurations.format(GoDurations.parse(text)));
+                try {
+                    return text.isEmpty() ? "0s" : GoDurations.format(GoDurations.parse(text));
+                } catch (InvalidValueException e) {
+                    throw new InvalidValueException(
+                            "parse error; " + GoFormat.durationAdvice(text));
+                }
             }
         },
         URLS("URLs, comma-separated") {

@@ -33,6 +33,7 @@ class BackupFlagsTest {
     @CsvSource({
         "file:///backups, backup-snapshot-interval, 0s",
         "file:///backups, backup-retention, 0s",
+        "file:///backups, backup-retention, 168ns",
         "file:///backups, backup-max-log-size, 64MiB",
         "'', backup-snapshot-interval, 1h",
         "'', backup-retention, 168h",

@@ -1,8 +1,10 @@
 package io.quorate.etcdctl.v2;
 
+import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagSpec;
+import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.GoFlags;
 import io.quorate.cli.flag.UsageException;
 
@@ -40,8 +42,11 @@ record V2FlagParser(List<Flag> flags) {
             try {
                 flag.validate(text);
             } catch (InvalidValueException e) {
+                String problem = e.isOutOfRange() ? "value out of range" : "parse error";
                 throw new InvalidValueException(
-                        e.isOutOfRange() ? "value out of range" : "parse error");
+                        flag.type() == FlagType.DURATION
+                                ? problem + "; " + GoFormat.durationAdvice(text)
+                                : problem);
             }
         }
     }

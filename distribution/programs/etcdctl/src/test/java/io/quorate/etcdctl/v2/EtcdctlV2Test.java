@@ -56,7 +56,7 @@ final class EtcdctlV2Test {
                 "set --ttl x /a 1|1|invalid value \"x\" for flag -ttl: parse error",
                 "get /a --quorum=maybe|1|invalid boolean value \"maybe\" for -quorum: parse error",
                 "set --nope /a 1|1|flag provided but not defined: -nope",
-                "--timeout x get /a|1|invalid value \"x\" for flag -timeout: parse error",
+                "--timeout 2w get /a|1|invalid value \"2w\" for flag -timeout: parse error; expected a duration with the units ns, us, ms, s, m or h, such as 336h for 2w",
                 "--cert-file /nowhere get /a|1|KeyFile and CertFile must both be present[key: ,"
                         + " cert: /nowhere]",
                 "--ca-file /nowhere get /a|1|open /nowhere: no such file or directory",

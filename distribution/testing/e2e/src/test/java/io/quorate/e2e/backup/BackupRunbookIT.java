@@ -103,9 +103,11 @@ final class BackupRunbookIT {
 
         RangeResponse latest = read();
         restoreClusterFromBackup(beforeDeletion);
+        awaitBackedUp();
         follow(hosts, RECOVERY, "Undo the restore");
         startAndVerify(hosts);
         assertEquals(latest.getKvsList(), read().getKvsList());
+        deleteHistoryOfRestoredCluster();
 
         recoverFromQuorumLoss(latest);
         restoreFromSnapshotFile(latest);
@@ -185,6 +187,16 @@ final class BackupRunbookIT {
         assertEquals(ORDERS, restored.getCount());
         assertEquals(revision + 1_000_000_000, restored.getHeader().getRevision());
         assertNotEquals(clusterId, restored.getHeader().getClusterId());
+    }
+
+    private void deleteHistoryOfRestoredCluster() {
+        awaitBackedUp();
+        String list = "etcdutl backups list \"$BACKUP_URL\"";
+        String old = first.run(list + " | awk -F', ' '$3 > 1000000000 { print $1; exit }'").strip();
+        String output = follow(first.withEnv("OLD", old), BACKUP, "Delete a history");
+        assertContains("No damage found", output);
+        assertEquals("", first.run("find mnt/backup/ -name \"*$OLD*\""));
+        assertContains(", " + read().getHeader().getRevision() + ", ", first.run(list));
     }
 
     private void recoverFromQuorumLoss(RangeResponse expected) {

@@ -1,6 +1,7 @@
 package io.quorate.e2e.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -102,6 +103,7 @@ final class HeapSizingIT {
     @CsvSource({
         "--memory-limit=128MiB, the memory limit of 128 MiB is too low",
         "--memory-limit=256MiB --max-request-bytes=10485760, too low for --max-request-bytes",
+        "--memory-limit=512, the unit is missing",
         "--memory-limit=512MB, must be a whole number of bytes",
         "--config-file=folded.yml, the JVM was not sized for --memory-limit"
     })
@@ -109,6 +111,7 @@ final class HeapSizingIT {
         write("folded.yml", "memory-limit:\n  256MiB\n");
         Exec.Result result = shell("exec \"$1\"/bin/etcd " + arguments);
         assertTrue(result.exitCode() > 0 && result.stderr().contains(message), result::toString);
+        assertFalse(result.stderr().contains("discovery failed"), result::toString);
     }
 
     @Test

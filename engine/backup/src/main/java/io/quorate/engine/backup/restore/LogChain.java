@@ -35,11 +35,16 @@ import java.util.Set;
  * clones of a cluster wrote different logs.
  */
 final class LogChain implements AutoCloseable {
+    /** Receives the segments that cannot be used, even if others replace them. */
+    interface Listener {
+        void onUnusable(long lastIndex, UnusableObjectException reason) throws IOException;
+    }
+
     private record OpenSegment(SegmentName name, Segment segment) {}
 
     private final Catalog catalog;
     private final HistoryIndex index;
-    private final Problems problems;
+    private final Listener listener;
     private final long startIndex;
 
     // The segments that have not been requested yet. Directories are listed when they are needed.
@@ -69,21 +74,17 @@ final class LogChain implements AutoCloseable {
     private String unusableReason = "";
     private Optional<String> conflict = Optional.empty();
 
-    /**
-     * Creates a chain that starts after a snapshot.
-     *
-     * @param problems receives the segments that cannot be used, even if others replace them
-     */
+    /** Creates a chain that starts after a snapshot. */
     LogChain(
             Catalog catalog,
             BackupReader reader,
             HistoryIndex index,
             Generation start,
             LogPoint point,
-            Problems problems) {
+            Listener listener) {
         this.catalog = catalog;
         this.index = index;
-        this.problems = problems;
+        this.listener = listener;
         this.startIndex = point.index();
         this.point = point;
         this.stamp = start.stamp();
@@ -182,21 +183,22 @@ final class LogChain implements AutoCloseable {
                 } else {
                     reject(
                             name,
-                            "backup object %s does not continue the log of %s"
-                                    .formatted(name.path(), lastObject));
+                            UnusableObjectException.damaged(
+                                    "backup object %s does not continue the log of %s"
+                                            .formatted(name.path(), lastObject)));
                 }
             } catch (UnusableObjectException e) {
-                reject(name, e.problem());
+                reject(name, e);
             }
         }
         return Long.MAX_VALUE;
     }
 
-    private void reject(SegmentName name, String reason) {
-        problems.add(reason);
+    private void reject(SegmentName name, UnusableObjectException reason) throws IOException {
+        listener.onUnusable(name.lastIndex(), reason);
         if (name.lastIndex() <= unusableIndex) return;
         unusableIndex = name.lastIndex();
-        unusableReason = reason;
+        unusableReason = reason.problem();
     }
 
     /** Returns up to {@code count} entries, as far as all open segments agree on them. */
@@ -249,9 +251,14 @@ final class LogChain implements AutoCloseable {
         open.removeIf(segment -> !segment.segment().continues(other));
     }
 
+    /** Returns whether the chain has stopped at a segment that its listener has received. */
+    boolean isAtUnusableSegment() {
+        return conflict.isEmpty() && unusableIndex > point.index();
+    }
+
     /** Returns whether the chain has stopped at entries that the uploader is known to have lost. */
     boolean isAtRecordedGap() throws IOException {
-        if (conflict.isPresent() || unusableIndex > point.index()) return false;
+        if (conflict.isPresent() || isAtUnusableSegment()) return false;
         long missingIndex = lastMissingIndex();
         return nextGeneration()
                 .filter(next -> next.origin() == Generation.Origin.GAP)
@@ -262,7 +269,7 @@ final class LogChain implements AutoCloseable {
     /** Explains why the chain cannot be followed any further. */
     String describeStop() throws IOException {
         if (conflict.isPresent()) return conflict.get();
-        if (unusableIndex > point.index()) return unusableReason;
+        if (isAtUnusableSegment()) return unusableReason;
         String entries = "log entries %d to %d".formatted(point.index() + 1, lastMissingIndex());
         return isAtRecordedGap()
                 ? entries + " were compacted before they could be uploaded"

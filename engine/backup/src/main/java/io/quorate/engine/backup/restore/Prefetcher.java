@@ -24,8 +24,11 @@ import java.util.function.Function;
  * @param <V> the result
  */
 final class Prefetcher<K, V> implements AutoCloseable {
-    /** An object typically has 2 MiB or less, and is copied twice while it is decoded. */
-    private static final int WINDOW = Math.clamp(Runtime.getRuntime().maxMemory() >> 25, 2, 16);
+    /**
+     * Allows 64 MiB of heap per request. An object typically has 2 MiB or less, but one with the
+     * largest recommended entry has 10 MiB, and exists in four copies while it is decoded.
+     */
+    private static final int WINDOW = Math.clamp(Runtime.getRuntime().maxMemory() >> 26, 2, 16);
 
     /** Produces the requests. */
     interface Source<K> {
@@ -99,8 +102,10 @@ final class Prefetcher<K, V> implements AutoCloseable {
     static <K, V> V load(String name, K key, Loader<K, V> loader) throws IOException {
         try {
             return loader.load(key);
-        } catch (DamagedObjectException | StorageException.IncompatibleFormatException e) {
-            throw new UnusableObjectException(String.valueOf(e.getMessage()), e);
+        } catch (DamagedObjectException e) {
+            throw UnusableObjectException.damaged(String.valueOf(e.getMessage()));
+        } catch (StorageException.IncompatibleFormatException e) {
+            throw UnusableObjectException.unreadable(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new RestoreException(
                     "cannot read %s from the backup store: %s".formatted(name, e.getMessage()), e);

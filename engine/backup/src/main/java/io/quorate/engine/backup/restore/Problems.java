@@ -19,6 +19,10 @@ final class Problems {
         else omitted++;
     }
 
+    boolean isEmpty() {
+        return messages.isEmpty();
+    }
+
     List<String> toList() {
         List<String> all = new ArrayList<>(messages);
         if (omitted > 0) all.add("and " + omitted + " more");

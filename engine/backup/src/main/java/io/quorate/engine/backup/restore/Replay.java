@@ -62,6 +62,9 @@ public final class Replay {
 
     private record Base(Generation generation, LogPoint point) {}
 
+    /** An intact object that needs another key or release, and the last index that it covers. */
+    private record Unreadable(long lastIndex, String problem) {}
+
     private final Catalog catalog;
     private final BackupReader reader;
     private final HistoryIndex index;
@@ -69,6 +72,9 @@ public final class Replay {
     private final ProgressListener progress;
     private final Problems problems = new Problems(MAX_PROBLEMS);
     private final List<String> notes = new ArrayList<>();
+
+    /** Of the unreadable objects so far, the one that reaches furthest. */
+    private Optional<Unreadable> unreadable = Optional.empty();
 
     /**
      * Prepares a replay, without accessing the store.
@@ -112,7 +118,12 @@ public final class Replay {
         Base base = loadSnapshot(scratch);
         try (var chain =
                         new LogChain(
-                                catalog, reader, index, base.generation(), base.point(), problems);
+                                catalog,
+                                reader,
+                                index,
+                                base.generation(),
+                                base.point(),
+                                this::onUnusable);
                 var state = new ScratchState(scratch)) {
             progress.onProgress(LOADING, 1);
             long start = System.nanoTime();
@@ -148,13 +159,35 @@ public final class Replay {
                                 fraction -> progress.onProgress(LOADING, fraction));
                 return new Base(snapshot.generation(), manifest.point());
             } catch (UnusableObjectException e) {
-                problems.add(e.problem());
+                onUnusable(snapshot.stamp().index(), e);
             }
         }
+        requireNothingUnreadableAfter(-1);
         throw failure(
                 String.join("; ", problems.toList()),
                 "no revision up to the target is restorable"
                         + describeNextSnapshot().map(advice -> "; " + advice).orElse(""));
+    }
+
+    private void onUnusable(long lastIndex, UnusableObjectException reason) {
+        if (reason.isDamaged()) {
+            problems.add(reason.problem());
+        } else if (unreadable.isEmpty() || lastIndex > unreadable.get().lastIndex()) {
+            unreadable = Optional.of(new Unreadable(lastIndex, reason.problem()));
+        }
+    }
+
+    /**
+     * Fails if another key or release would take the restore beyond an index. The advice for
+     * damage, an earlier revision, would then give up data that is intact.
+     */
+    private void requireNothingUnreadableAfter(long lastIndex) throws RestoreException {
+        if (unreadable.isEmpty() || unreadable.get().lastIndex() <= lastIndex) return;
+        List<String> reasons = problems.toList();
+        reasons.add(unreadable.get().problem());
+        throw failure(
+                String.join("; ", reasons),
+                "then repeat the restore with the same target (that object is intact)");
     }
 
     /** Returns the closest first. If a clock was wrong, that is not the order of the log. */
@@ -270,6 +303,7 @@ public final class Replay {
                             .formatted(state.revision()));
             return;
         }
+        requireNothingUnreadableAfter(state.index());
         List<String> reasons = problems.toList();
         if (!reasons.contains(reason)) reasons.add(reason);
         throw failure(
@@ -280,6 +314,7 @@ public final class Replay {
     }
 
     private List<String> warnings(List<Alarm> alarms) {
+        unreadable.map(Unreadable::problem).ifPresent(problems::add);
         List<String> warnings = problems.toList();
         warnings.addAll(notes);
         describeClockJump().ifPresent(warnings::add);

@@ -4,6 +4,7 @@ import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.Manifest;
+import io.quorate.engine.node.snapshot.NewerClusterException;
 import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.SnapshotInstaller;
@@ -58,10 +59,12 @@ final class SnapshotLoader extends InputStream {
             throw e;
         } catch (IOException e) {
             String reason = e.getMessage() == null ? "it is truncated" : e.getMessage();
-            throw new UnusableObjectException(
+            String problem =
                     "the snapshot of backup object %s cannot be read: %s"
-                            .formatted(name.path(), reason),
-                    e);
+                            .formatted(name.path(), reason);
+            throw e instanceof NewerClusterException
+                    ? UnusableObjectException.unreadable(problem)
+                    : UnusableObjectException.damaged(problem);
         }
     }
 

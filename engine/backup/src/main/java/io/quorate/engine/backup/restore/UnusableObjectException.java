@@ -9,8 +9,26 @@ import java.io.IOException;
 final class UnusableObjectException extends IOException {
     private static final long serialVersionUID = 1;
 
-    UnusableObjectException(String message, Throwable cause) {
-        super(message, cause);
+    private final boolean isDamaged;
+
+    private UnusableObjectException(String message, boolean isDamaged) {
+        super(message);
+        this.isDamaged = isDamaged;
+    }
+
+    /** Returns the exception for an object that is missing, corrupt or part of another log. */
+    static UnusableObjectException damaged(String problem) {
+        return new UnusableObjectException(problem, true);
+    }
+
+    /** Returns the exception for an intact object that needs another key or release. */
+    static UnusableObjectException unreadable(String problem) {
+        return new UnusableObjectException(problem, false);
+    }
+
+    /** Returns whether data is lost. Otherwise, the message says how to read the object. */
+    boolean isDamaged() {
+        return isDamaged;
     }
 
     /** Returns the message, which names the object. */

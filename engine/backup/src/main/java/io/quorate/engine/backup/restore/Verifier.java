@@ -2,6 +2,7 @@ package io.quorate.engine.backup.restore;
 
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
+import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.Stamp;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
@@ -30,15 +31,22 @@ public final class Verifier {
     /**
      * The condition of a history.
      *
-     * @param ranges what can be restored, oldest first
+     * @param ranges what can be restored with the given keys, oldest first
      * @param problems the damage; empty if there is none
      * @param warnings what an interrupted upload or an outage has left behind
+     * @param unreadable describes the first intact object that needs another key or release. If it
+     *     is present, the verification is incomplete, and more may be restorable
      */
     public record Report(
-            HistoryIndex index, List<Range> ranges, List<String> problems, List<String> warnings) {}
+            HistoryIndex index,
+            List<Range> ranges,
+            List<String> problems,
+            List<String> warnings,
+            Optional<String> unreadable) {}
 
     private record IntactSnapshot(Generation generation, LogPoint point) {}
 
+    private final Catalog catalog;
     private final HistoryIndex index;
     private final ProgressListener progress;
     private final Problems problems = new Problems(MAX_PROBLEMS);
@@ -49,7 +57,13 @@ public final class Verifier {
     /** The snapshot from which the log has been followed, or empty after a hole. */
     private Optional<Stamp> rangeStart = Optional.empty();
 
-    private Verifier(HistoryIndex index, ProgressListener progress) {
+    private Optional<String> unreadable = Optional.empty();
+
+    /** The index of the oldest snapshot when it was last looked up. Retention raises it. */
+    private long retainedIndex;
+
+    private Verifier(Catalog catalog, HistoryIndex index, ProgressListener progress) {
+        this.catalog = catalog;
         this.index = index;
         this.progress = progress;
     }
@@ -62,12 +76,44 @@ public final class Verifier {
     public static Report verify(
             Catalog catalog, BackupReader reader, HistoryIndex index, ProgressListener progress)
             throws IOException {
-        var verifier = new Verifier(index, progress);
-        verifier.verifySnapshots(reader);
-        if (verifier.snapshots.isEmpty()) verifier.problems.add("there is no usable snapshot");
-        else verifier.verifyLog(catalog, reader);
-        return new Report(
-                index, verifier.ranges, verifier.problems.toList(), verifier.warnings.toList());
+        return new Verifier(catalog, index, progress).run(reader);
+    }
+
+    private Report run(BackupReader reader) throws IOException {
+        verifySnapshots(reader);
+        if (!snapshots.isEmpty()) verifyLog(reader);
+        else if (unreadable.isEmpty()) problems.add("there is no usable snapshot");
+        ranges.removeIf(range ->
+                range.first().index() < retainedIndex && range.last().index() <= retainedIndex);
+        return new Report(index, ranges, problems.toList(), warnings.toList(), unreadable);
+    }
+
+    /** Records an object that is needed only while the oldest snapshot is before an index. */
+    private void onUnusable(long neededBefore, UnusableObjectException reason) throws IOException {
+        if (reason.isDamaged()) onDamage(neededBefore, reason.problem());
+        else if (unreadable.isEmpty()) unreadable = Optional.of(reason.problem());
+    }
+
+    /** Records damage, unless a running cluster has deleted that part since it was listed. */
+    private void onDamage(long neededBefore, String problem) throws IOException {
+        // After the first damage, the result is certain and not worth more listings.
+        if (neededBefore > retainedIndex && problems.isEmpty()) {
+            retainedIndex =
+                    Prefetcher.load(
+                            index.history().path(), index.history(), this::oldestSnapshotIndex);
+        }
+        if (neededBefore > retainedIndex) problems.add(problem);
+        else warnings.add("the oldest revisions expired during the verification");
+    }
+
+    /** Retention deletes the oldest generation first, and starts with its manifest. */
+    private long oldestSnapshotIndex(History history) throws IOException {
+        for (Generation generation : catalog.generations(history)) {
+            if (catalog.contents(generation).manifest().isPresent()) {
+                return generation.stamp().index();
+            }
+        }
+        return 0;
     }
 
     private void verifySnapshots(BackupReader reader) throws IOException {
@@ -88,25 +134,31 @@ public final class Verifier {
                                 part -> progress.onProgress(SNAPSHOTS, (done + part) / all.size()));
                 snapshots.add(new IntactSnapshot(snapshot.generation(), manifest.point()));
             } catch (UnusableObjectException e) {
-                problems.add(e.problem());
+                onUnusable(snapshot.stamp().index() + 1, e);
             }
         }
         progress.onProgress(SNAPSHOTS, 1);
     }
 
-    private void verifyLog(Catalog catalog, BackupReader reader) throws IOException {
+    private void verifyLog(BackupReader reader) throws IOException {
         IntactSnapshot first = snapshots.getFirst();
         long from = first.point().index();
         long end = index.last().index();
         try (var chain =
-                new LogChain(catalog, reader, index, first.generation(), first.point(), problems)) {
+                new LogChain(
+                        catalog,
+                        reader,
+                        index,
+                        first.generation(),
+                        first.point(),
+                        this::onUnusable)) {
             while (!snapshots.isEmpty() || chain.point().index() < end) {
                 long goal = snapshots.isEmpty() ? end : snapshots.getFirst().point().index();
                 if (chain.point().index() == goal) passSnapshot(chain, snapshots.removeFirst());
                 else if (chain.next(goal).isEmpty()) skipHole(chain, goal);
                 progress.onProgress(SEGMENTS, (chain.point().index() - from) / (end - from + 1.0));
             }
-            if (rangeStart.isEmpty()) {
+            if (rangeStart.isEmpty() && unreadable.isEmpty()) {
                 problems.add("the latest revision is not restorable" + lastRestorable());
             }
             endRange(chain);
@@ -129,8 +181,11 @@ public final class Verifier {
 
     /** Reports why the chain has stopped, and continues with the next segment or at an index. */
     private void skipHole(LogChain chain, long goal) throws IOException {
-        if (chain.isAtRecordedGap()) warnings.add(chain.describeStop());
-        else problems.add(chain.describeStop());
+        if (chain.isAtRecordedGap()) {
+            warnings.add(chain.describeStop());
+        } else if (!chain.isAtUnusableSegment()) {
+            onDamage(chain.point().index() + 1, chain.describeStop());
+        }
         endRange(chain);
         long next =
                 Math.max(chain.indexBeforeNextSegment().orElse(goal), chain.point().index() + 1);

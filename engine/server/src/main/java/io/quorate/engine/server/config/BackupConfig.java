@@ -18,18 +18,20 @@ public record BackupConfig(
         Map<String, Map<String, String>> settings,
         BackupPolicy policy,
         long maxLogBytes) {
-    private static final Duration MIN_SNAPSHOT_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration MIN_DURATION = Duration.ofSeconds(1);
 
     /** Below this, the size of the log's files rather than its entries would reach the limit. */
     private static final long MIN_LOG_BYTES = 256L << 20;
 
     public BackupConfig {
         settings = Map.copyOf(settings);
-        if (policy.snapshotInterval().compareTo(MIN_SNAPSHOT_INTERVAL) < 0) {
+        if (policy.snapshotInterval().compareTo(MIN_DURATION) < 0) {
             throw new ConfigException("--backup-snapshot-interval must be at least 1s");
         }
-        if (!policy.retention().isPositive()) {
-            throw new ConfigException("--backup-retention must be positive, for example 168h");
+        // In a configuration file, 168 means nanoseconds, and would expire almost the whole backup.
+        if (policy.retention().compareTo(MIN_DURATION) < 0) {
+            throw new ConfigException(
+                    "--backup-retention must be at least 1s, for example 168h; in a configuration file, write nanoseconds, for example 604800000000000");
         }
         if (maxLogBytes < MIN_LOG_BYTES) {
             throw new ConfigException("--backup-max-log-size must be at least 256MiB");

@@ -180,8 +180,7 @@ final class NodeModule {
             MetricRegistry metrics) {
         return config.backup()
                 .map(backup ->
-                        ContinuousBackupFactory.open(
-                                backup, config.storage(), plugins, memory, metrics));
+                        ContinuousBackupFactory.open(backup, config, plugins, memory, metrics));
     }
 
     @Provides

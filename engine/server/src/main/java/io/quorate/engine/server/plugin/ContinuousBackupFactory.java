@@ -13,6 +13,7 @@ import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
 import io.quorate.spi.storage.StorageProvider.Part;
 
+import java.util.List;
 import java.util.Optional;
 
 /** Creates the continuous backup of a member from its plugins. */
@@ -24,15 +25,16 @@ public final class ContinuousBackupFactory {
     /**
      * Opens the store without accessing it. The caller must close the result.
      *
-     * @throws ConfigException if the URL or a setting is invalid, a plugin is missing, or the
-     *     member's storage decorator does not support backups
+     * @throws ConfigException if the URL or a setting is invalid, the URL is in the data directory,
+     *     a plugin is missing, or the member's storage decorator does not support backups
      */
     public static ContinuousBackup open(
             BackupConfig config,
-            ServerConfig.Storage storage,
+            ServerConfig server,
             PluginRegistry plugins,
             MemoryBudget memory,
             MetricRegistry metrics) {
+        ServerConfig.Storage storage = server.storage();
         Optional<BackupDecorator> decorator =
                 Optional.of(StorageName.of(storage, Part.LOG))
                         .filter(StorageName::isDecorated)
@@ -40,6 +42,18 @@ public final class ContinuousBackupFactory {
                                 BackupPlugins.decorator(
                                         plugins, name.decorator(), storage.settings()));
         BackupStore store = BackupPlugins.openStore(plugins, config.url(), config.settings());
+        try {
+            BackupLocation.requireOutside(
+                    BackupPlugins.parseUrl(config.url()),
+                    List.of(
+                            server.dataDir(),
+                            server.memberDir(),
+                            server.stateDir(),
+                            server.logDir()));
+        } catch (ConfigException e) {
+            store.close();
+            throw e;
+        }
         LOG.log(
                 INFO,
                 "configured continuous backup",

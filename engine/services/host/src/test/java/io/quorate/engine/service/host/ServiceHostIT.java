@@ -508,7 +508,7 @@ class ServiceHostIT {
                 Status.Code.RESOURCE_EXHAUSTED,
                 () -> grpc("alice", "echo " + "x".repeat(3_000_000)));
         assertFails(Status.Code.RESOURCE_EXHAUSTED, () -> grpc("alice", "generate 3000000"));
-        assertTrue(rest("alice", "generate 3000000").startsWith("429 the response is too large"));
+        assertTrue(rest("alice", "generate 3000000").startsWith("400 the response is too large"));
         assertTrue(
                 exchange("POST /probe/run HTTP/1.1\r\nHost: a\r\nContent-Length: 3000000\r\n\r\n")
                         .startsWith("HTTP/1.1 413"));
@@ -526,6 +526,7 @@ class ServiceHostIT {
                     rest("bob", "put bob/large/" + i + " echo " + "x".repeat(1_000_000)));
         }
         assertFails(Status.Code.RESOURCE_EXHAUSTED, () -> grpc("bob", "list bob/large/ 5"));
+        assertTrue(rest("bob", "list bob/large/ 5").startsWith("400 the result is too large"));
         assertEquals(5, grpc("bob", "list bob/large/ 2").split(",").length);
     }
 

@@ -8,6 +8,8 @@ import io.quorate.spi.service.StoreException;
 
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Converts between failures, gRPC statuses and HTTP statuses. */
 public final class Statuses {
@@ -20,6 +22,9 @@ public final class Statuses {
     /** etcd reports these as invalid arguments. */
     private static final Set<String> CREDENTIAL_ERRORS =
             Set.of(EtcdError.USER_EMPTY.message(), EtcdError.AUTH_OLD_REVISION.message());
+
+    /** Matches the message of {@link #tooLarge}, which is all that passes through a plugin. */
+    private static final Pattern TOO_LARGE = Pattern.compile("the (\\w+) is too large \\(");
 
     private Statuses() {}
 
@@ -83,11 +88,18 @@ public final class Statuses {
             case UNAUTHENTICATED -> 401;
             case PERMISSION_DENIED -> 403;
             case NOT_FOUND -> 404;
-            case RESOURCE_EXHAUSTED -> 429;
+            case RESOURCE_EXHAUSTED -> resourceExhaustedToHttp(message(status));
             case CANCELLED -> 499;
             case UNAVAILABLE -> 503;
             case DEADLINE_EXCEEDED -> 504;
             default -> 500;
         };
+    }
+
+    /** gRPC uses this code for size limits too, but status 429 would ask the client to retry. */
+    private static int resourceExhaustedToHttp(String message) {
+        Matcher tooLarge = TOO_LARGE.matcher(message);
+        if (!tooLarge.lookingAt()) return 429;
+        return tooLarge.group(1).equals("request") ? 413 : 400;
     }
 }
