@@ -201,6 +201,11 @@ public final class OfflineBackups implements AutoCloseable {
                         .filter(plugins::hasStorageDecorator)
                         .toList();
         if (configured.size() == 1) return configured.getFirst();
+        if (configured.isEmpty() && !plugins.hasStorageDecorator("encryption")) {
+            throw new ConfigException(
+                    "history %s is encrypted, but the plugin \"encryption\" is not installed; install it (see docs/operations/encryption.md) or pass the members' --plugins-dir, and specify the key file with --storage-setting=encryption.key-file=FILE"
+                            .formatted(history.id()));
+        }
         throw new ConfigException(
                 "history %s is encrypted; specify the key file with --storage-setting=encryption.key-file=FILE"
                         .formatted(history.id()));
