@@ -22,8 +22,8 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * The outbound half of an HTTP/2 connection: the flow-control windows, the queues of its streams,
- * and one write buffer.
+ * The outbound half of an HTTP/2 connection: the queues of its streams, a {@link FrameScheduler}
+ * that applies flow control to them, and one write buffer.
  *
  * <p>Invariants:
  *
@@ -76,27 +76,17 @@ public final class Http2Writer {
     private final LongConsumer sentBytesListener;
     private final int maxStreamQueueBytes;
     private final Runnable onFailure;
-    private final Runnable onOverloadCleared;
-    private final long overloadThresholdBytes;
 
     private final AtomicInteger activeTasks = new AtomicInteger();
 
     private final WriteBuffer buffer = new WriteBuffer(this::updateCharge);
+    private final FrameScheduler scheduler;
     private int controlBytes;
     private boolean writing;
     private boolean closed;
     private boolean closeWhenDrained;
 
-    private long connectionWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
     private int initialWindow = Http2Frames.DEFAULT_WINDOW_BYTES;
-    private int maxFrameBytes = Http2Frames.DEFAULT_MAX_FRAME_BYTES;
-    private final ArrayDeque<OutboundStream> readyStreams = new ArrayDeque<>(1);
-
-    /**
-     * Streams that wait only for the connection window. They are served first, in order, when it
-     * opens.
-     */
-    private final ArrayDeque<OutboundStream> blockedOnConnectionWindow = new ArrayDeque<>(1);
 
     /** Client streams that wait because of the server's SETTINGS_MAX_CONCURRENT_STREAMS. */
     private final ArrayDeque<OutboundStream> pendingStreams = new ArrayDeque<>(1);
@@ -106,9 +96,6 @@ public final class Http2Writer {
     private int nextStreamId = 1;
     private boolean newStreamsDisabled;
 
-    private long pendingBytes;
-    private boolean overloaded;
-    private boolean streamFramesSent;
     private volatile boolean headerTableReduced;
 
     /**
@@ -135,9 +122,14 @@ public final class Http2Writer {
         this.charge = new BufferCharge(memory);
         this.sentBytesListener = sentBytesListener;
         this.maxStreamQueueBytes = maxStreamQueueBytes;
-        this.overloadThresholdBytes = overloadThresholdBytes;
         this.onFailure = onFailure;
-        this.onOverloadCleared = onOverloadCleared;
+        this.scheduler =
+                new FrameScheduler(
+                        buffer,
+                        this::withTableSizeUpdate,
+                        maxStreamQueueBytes,
+                        overloadThresholdBytes,
+                        onOverloadCleared);
     }
 
     /** Creates a server stream with the peer's initial window. */
@@ -188,9 +180,9 @@ public final class Http2Writer {
             newStreamsDisabled = nextStreamId < 0;
             stream.sendWindow = initialWindow;
             stream.listener.onOpened(stream.id);
-            putHeaderBlock(stream.id, requireNonNull(stream.headers), false);
+            scheduler.putHeaderBlock(stream.id, requireNonNull(stream.headers), false);
             stream.headers = null;
-            scheduleIfSendable(stream);
+            scheduler.scheduleIfSendable(stream);
         }
         fillBuffer();
     }
@@ -201,7 +193,7 @@ public final class Http2Writer {
         try {
             if (!stream.ended && !closed) {
                 stream.endAfterMessages = true;
-                scheduleIfSendable(stream);
+                scheduler.scheduleIfSendable(stream);
                 fillBuffer();
             }
         } finally {
@@ -313,16 +305,13 @@ public final class Http2Writer {
                 stream.responded = true;
             }
             if (message != null) {
-                stream.messages.add(message);
-                stream.pendingBytes += message.length;
-                pendingBytes += message.length;
-                overloaded |= pendingBytes > overloadThresholdBytes;
+                scheduler.addMessage(stream, message);
             }
             if (trailers != null) {
                 stream.trailers = trailers;
                 stream.responded = true;
             }
-            scheduleIfSendable(stream);
+            scheduler.scheduleIfSendable(stream);
             fillBuffer();
             return true;
         } finally {
@@ -340,8 +329,9 @@ public final class Http2Writer {
         try {
             if (stream.pendingBytes + (long) messageBytes <= BufferCharge.FREE_BYTES) return true;
             boolean keepsUp =
-                    pendingBytes == 0
-                            && messageBytes <= Math.min(stream.sendWindow, connectionWindow);
+                    scheduler.pendingBytes() == 0
+                            && messageBytes
+                                    <= Math.min(stream.sendWindow, scheduler.connectionWindow());
             return keepsUp && memory.hasRoom(messageBytes, Priority.NORMAL);
         } finally {
             lock.unlock();
@@ -383,7 +373,8 @@ public final class Http2Writer {
         lock.lock();
         try {
             return Math.min(
-                    stream.sendWindow - stream.pendingBytes, connectionWindow - pendingBytes);
+                    stream.sendWindow - stream.pendingBytes,
+                    scheduler.connectionWindow() - scheduler.pendingBytes());
         } finally {
             lock.unlock();
         }
@@ -420,12 +411,12 @@ public final class Http2Writer {
                     holdsReservation
                             || stream.blockedSenders > 0
                             || stream.isInChunkedMessage()
-                            || overloaded
+                            || scheduler.isOverloaded()
                             || memory.isLow();
             return stream.stallDetector.check(
                     evictable ? Math.min(stream.pendingBytes, CHUNK_BYTES) : 0,
                     stream.sentBytes,
-                    overloaded || memory.isContended());
+                    scheduler.isOverloaded() || memory.isContended());
         } finally {
             lock.unlock();
         }
@@ -454,17 +445,13 @@ public final class Http2Writer {
             }
             // Trailers are not subject to flow control, so the stream no longer has to wait for the
             // connection window.
-            if (stream.scheduled && blockedOnConnectionWindow.remove(stream)) {
-                stream.scheduled = false;
-            }
-            subtractPendingBytes(stream.pendingBytes);
-            stream.pendingBytes = 0;
-            stream.messages.clear();
+            scheduler.unscheduleIfBlocked(stream);
+            scheduler.discardMessages(stream);
             stream.headers = null;
             stream.responded = true;
             stream.trailers = headersSent ? trailers : trailersOnly;
-            signalCapacity(stream);
-            scheduleIfSendable(stream);
+            stream.signalCapacity();
+            scheduler.scheduleIfSendable(stream);
             fillBuffer();
             return false;
         } finally {
@@ -558,19 +545,13 @@ public final class Http2Writer {
         if (stream.id == 0) {
             pendingStreams.remove(stream);
         }
-        if (stream.scheduled) {
-            // Otherwise a peer could fill the queues by opening and resetting streams while keeping
-            // the window closed.
-            readyStreams.remove(stream);
-            blockedOnConnectionWindow.remove(stream);
-            stream.scheduled = false;
-        }
-        subtractPendingBytes(stream.pendingBytes);
-        stream.pendingBytes = 0;
-        stream.messages.clear();
+        // Otherwise a peer could fill the queues by opening and resetting streams while keeping the
+        // window closed.
+        scheduler.unschedule(stream);
+        scheduler.discardMessages(stream);
         stream.headers = null;
         stream.trailers = null;
-        signalCapacity(stream);
+        stream.signalCapacity();
         updateCharge();
         return true;
     }
@@ -616,7 +597,7 @@ public final class Http2Writer {
     public boolean isOverloaded() {
         lock.lock();
         try {
-            return overloaded && !closed;
+            return scheduler.isOverloaded() && !closed;
         } finally {
             lock.unlock();
         }
@@ -625,7 +606,7 @@ public final class Http2Writer {
     public long pendingBytes() {
         lock.lock();
         try {
-            return pendingBytes;
+            return scheduler.pendingBytes();
         } finally {
             lock.unlock();
         }
@@ -638,9 +619,7 @@ public final class Http2Writer {
     public boolean getAndClearStreamFramesSent() {
         lock.lock();
         try {
-            boolean sent = streamFramesSent;
-            streamFramesSent = false;
-            return sent;
+            return scheduler.getAndClearStreamFramesSent();
         } finally {
             lock.unlock();
         }
@@ -649,11 +628,7 @@ public final class Http2Writer {
     public void increaseConnectionWindow(int increment) throws Http2ConnectionException {
         lock.lock();
         try {
-            connectionWindow += increment;
-            if (connectionWindow > Integer.MAX_VALUE) {
-                throw new Http2ConnectionException(
-                        Http2ErrorCode.FLOW_CONTROL_ERROR, "connection window exceeds 2^31-1");
-            }
+            scheduler.increaseConnectionWindow(increment);
             fillBuffer();
         } finally {
             lock.unlock();
@@ -672,7 +647,7 @@ public final class Http2Writer {
             if (stream.sendWindow > Integer.MAX_VALUE) {
                 return false;
             }
-            scheduleIfSendable(stream);
+            scheduler.scheduleIfSendable(stream);
             fillBuffer();
             return true;
         } finally {
@@ -699,7 +674,7 @@ public final class Http2Writer {
                     throw new Http2ConnectionException(
                             Http2ErrorCode.FLOW_CONTROL_ERROR, "stream window exceeds 2^31-1");
                 }
-                scheduleIfSendable(stream);
+                scheduler.scheduleIfSendable(stream);
             }
         } finally {
             lock.unlock();
@@ -756,8 +731,7 @@ public final class Http2Writer {
     public void setMaxFrameSize(int size) {
         lock.lock();
         try {
-            // Larger frames would only make scheduling between streams less fair.
-            maxFrameBytes = Math.min(size, Http2Frames.DEFAULT_MAX_FRAME_BYTES);
+            scheduler.setMaxFrameSize(size);
         } finally {
             lock.unlock();
         }
@@ -837,8 +811,7 @@ public final class Http2Writer {
             for (OutboundStream stream : streams) {
                 endAndDiscardOutput(stream);
             }
-            readyStreams.clear();
-            blockedOnConnectionWindow.clear();
+            scheduler.clear();
             buffer.clear();
             charge.close();
         } finally {
@@ -856,7 +829,7 @@ public final class Http2Writer {
                 if (buffer.length() == 0 || closed) {
                     writing = false;
                     buffer.release();
-                    if (!closeWhenDrained || !readyStreams.isEmpty() && !closed) {
+                    if (!closeWhenDrained || scheduler.hasReadyStreams() && !closed) {
                         return;
                     }
                     break;
@@ -898,121 +871,11 @@ public final class Http2Writer {
     }
 
     private void updateCharge() {
-        charge.forceResize(pendingBytes + buffer.capacityBytes());
+        charge.forceResize(scheduler.pendingBytes() + buffer.capacityBytes());
     }
 
-    private void scheduleIfSendable(OutboundStream stream) {
-        if (!stream.scheduled && !stream.ended && stream.isSendable()) {
-            stream.scheduled = true;
-            readyStreams.add(stream);
-        }
-    }
-
-    /**
-     * Moves frames from the stream queues into the write buffer, round-robin, one DATA frame per
-     * stream.
-     */
     private void fillBuffer() {
-        while (buffer.length() < MAX_BUFFER_BYTES) {
-            OutboundStream stream =
-                    connectionWindow > 0 && !blockedOnConnectionWindow.isEmpty()
-                            ? blockedOnConnectionWindow.poll()
-                            : readyStreams.poll();
-            if (stream == null) break;
-            if (stream.ended) {
-                stream.scheduled = false;
-                continue;
-            }
-            if (stream.headers != null) {
-                putHeaderBlock(stream.id, stream.headers, false);
-                stream.headers = null;
-            }
-            if (stream.pendingBytes > 0 && stream.sendWindow > 0 && connectionWindow > 0) {
-                putData(stream);
-            }
-            if (stream.pendingBytes == 0 && stream.trailers != null) {
-                putTrailers(stream);
-            }
-            if (stream.pendingBytes == 0 && stream.endAfterMessages && !stream.ended) {
-                buffer.putData(stream, 0, true);
-                onEndStreamSent(stream);
-            }
-            if (stream.ended || !stream.isSendable()) {
-                stream.scheduled = false;
-            } else if (connectionWindow > 0) {
-                readyStreams.add(stream);
-            } else {
-                blockedOnConnectionWindow.add(stream);
-            }
-        }
+        scheduler.fillBuffer();
         updateCharge();
-    }
-
-    private void putData(OutboundStream stream) {
-        long sendable =
-                Math.min(stream.pendingBytes, Math.min(stream.sendWindow, connectionWindow));
-        int count = (int) Math.min(sendable, maxFrameBytes);
-        // Grow the buffer once for the frames that follow, instead of copying it for each.
-        buffer.ensureCapacity((int) Math.min(sendable, MAX_BUFFER_BYTES - buffer.length()));
-        stream.sendWindow -= count;
-        connectionWindow -= count;
-        boolean endStream = stream.endAfterMessages && count == stream.pendingBytes;
-        buffer.putData(stream, count, endStream);
-        streamFramesSent = true;
-        stream.pendingBytes -= count;
-        stream.sentBytes += count;
-        subtractPendingBytes(count);
-        if (stream.pendingBytes < maxStreamQueueBytes) {
-            signalCapacity(stream);
-        }
-        if (stream.notifyWhenWritable && stream.pendingBytes < READY_THRESHOLD_BYTES) {
-            stream.notifyWhenWritable = false;
-            stream.listener.onWritable();
-        }
-        if (endStream) {
-            onEndStreamSent(stream);
-        }
-    }
-
-    private void onEndStreamSent(OutboundStream stream) {
-        if (stream.serverSide && !stream.remoteClosed) {
-            putResetNoError(stream);
-        }
-        stream.ended = true;
-        stream.listener.onFinished();
-    }
-
-    private void subtractPendingBytes(int bytes) {
-        pendingBytes -= bytes;
-        if (overloaded && pendingBytes <= overloadThresholdBytes / 2) {
-            overloaded = false;
-            onOverloadCleared.run();
-        }
-    }
-
-    private static void signalCapacity(OutboundStream stream) {
-        if (stream.capacityAvailable != null) {
-            stream.capacityAvailable.signalAll();
-        }
-    }
-
-    private void putTrailers(OutboundStream stream) {
-        putHeaderBlock(stream.id, requireNonNull(stream.trailers), true);
-        stream.trailers = null;
-        if (!stream.remoteClosed) {
-            putResetNoError(stream);
-        }
-        stream.ended = true;
-        stream.listener.onFinished();
-    }
-
-    /** Asks the client to stop sending, because the response is complete (RFC 9113 §8.1). */
-    private void putResetNoError(OutboundStream stream) {
-        buffer.put(Http2Frames.resetStream(stream.id, Http2ErrorCode.NO_ERROR));
-    }
-
-    private void putHeaderBlock(int streamId, byte[] headerBlock, boolean endStream) {
-        streamFramesSent = true;
-        buffer.putHeaderBlock(streamId, withTableSizeUpdate(headerBlock), endStream, maxFrameBytes);
     }
 }

@@ -76,7 +76,7 @@ public final class OutboundStream {
     /** Whether this client stream no longer counts against the server's stream limit. */
     boolean released;
 
-    /** Whether the stream is in one of the writer's scheduling queues. */
+    /** Whether the stream is in one of the {@link FrameScheduler}'s queues. */
     boolean scheduled;
 
     /** Whether response headers have been queued. */
@@ -107,6 +107,13 @@ public final class OutboundStream {
     /** Returns whether a message that is sent in chunks is incomplete. */
     boolean isInChunkedMessage() {
         return sentBytes < chunkedMessageEnd;
+    }
+
+    /** Wakes the senders that wait for queue capacity. */
+    void signalCapacity() {
+        if (capacityAvailable != null) {
+            capacityAvailable.signalAll();
+        }
     }
 
     boolean isSendable() {
