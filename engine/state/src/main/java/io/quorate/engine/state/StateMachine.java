@@ -1,10 +1,8 @@
 package io.quorate.engine.state;
 
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
-import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
@@ -14,7 +12,6 @@ import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.lease.LeaseStore;
-import io.quorate.engine.state.membership.Membership;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DeferredRange;
@@ -41,8 +38,6 @@ import io.quorate.engine.state.mvcc.TxnPlan;
 import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.engine.state.watch.EventHistory;
 import io.quorate.engine.state.watch.WatchHub;
-import io.quorate.engine.v2store.V2Command;
-import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;
@@ -108,6 +103,7 @@ public final class StateMachine implements AutoCloseable {
     private final StateSeqLock seqLock = new StateSeqLock();
     private final RevisionPins pins = new RevisionPins();
     private final CompactionHashPolicy hashPolicy = new CompactionHashPolicy();
+    private final CommandApplier applier;
     private final WatchHub watches;
 
     private volatile IndexSnapshot snapshot;
@@ -130,6 +126,7 @@ public final class StateMachine implements AutoCloseable {
         this.history = new EventHistory(0, options.historyBytes());
         this.components = loadComponents(view, new LeaseStore());
         this.v2Store = new PersistentV2Store(view);
+        this.applier = new CommandApplier(this, v2Store, hashPolicy);
         publish(store.applied());
         pins.advance(compactRevision());
         this.watches =
@@ -212,7 +209,8 @@ public final class StateMachine implements AutoCloseable {
         }
     }
 
-    private void setProtocol(ClusterProtocol newProtocol) {
+    /** Changes the protocol as part of the next commit. Apply thread only. */
+    void setProtocol(ClusterProtocol newProtocol) {
         protocol = newProtocol;
         putMeta(ClusterProtocol.META_KEY, newProtocol.encode());
     }
@@ -258,7 +256,8 @@ public final class StateMachine implements AutoCloseable {
      */
     public Result apply(Command command, Caller caller, LogPosition position, long inlineBytes) {
         try {
-            Result result = dispatch(command, caller, position, new InlineBudget(inlineBytes));
+            checkAllowed(command, caller);
+            Result result = applier.apply(command, position, new InlineBudget(inlineBytes));
             publish(position);
             watches.onPublished();
             return result;
@@ -275,81 +274,6 @@ public final class StateMachine implements AutoCloseable {
         if (auth().enabled()) authorizer(caller).require(command);
     }
 
-    private Result dispatch(
-            Command command, Caller caller, LogPosition position, InlineBudget budget) {
-        WriteTxn writer = components.writer();
-        Membership membership = components.membership();
-        AlarmStore alarms = components.alarms();
-        WriteBatch batch = writer.batch();
-        checkAllowed(command, caller);
-        return switch (command) {
-            case Command.Put put -> writer.apply(put, budget);
-            case Command.DeleteRange delete -> writer.apply(delete, budget);
-            case Command.Txn txn -> writer.apply(txn, budget);
-            case Command.Compact compact -> compact(compact);
-            case Command.LeaseGrant grant -> writer.apply(grant);
-            case Command.LeaseRevoke revoke -> writer.apply(revoke);
-            case Command.LeaseCheckpoint checkpoint -> writer.apply(checkpoint);
-            case Command.MemberAdd add -> {
-                membership.apply(add, maxLearners(), batch);
-                yield recordClusterChange(1);
-            }
-            case Command.MemberRemove remove -> {
-                membership.apply(remove, batch);
-                yield recordClusterChange(2);
-            }
-            case Command.MemberUpdate update -> {
-                membership.apply(update, batch);
-                yield recordClusterChange(1);
-            }
-            case Command.MemberPromote promote -> {
-                membership.apply(promote, batch);
-                yield recordClusterChange(1);
-            }
-            case Command.MemberAttributes attributes -> {
-                membership.apply(attributes, batch);
-                yield recordClusterChange(1);
-            }
-            case Command.ClusterVersion version -> {
-                EtcdReleaseLine release = etcdReleaseLine();
-                membership.apply(version, batch);
-                version.protocolVersion()
-                        .ifPresent(to ->
-                                setProtocol(protocol.withVersion(to, position.index(), release)));
-                yield recordClusterChange(1);
-            }
-            case Command.RaiseAlarm(Alarm alarm) -> alarmResult(alarms.raise(alarm, batch));
-            case Command.ClearAlarm(Alarm alarm) -> alarmResult(alarms.clear(alarm, batch));
-            case Command.Downgrade change -> {
-                components.downgrade().apply(change, batch);
-                yield doneResult();
-            }
-            case Command.V2Write(V2Command change) ->
-                    new Result.V2Write(writer.revision(), v2Store.apply(change, batch));
-            case AuthCommand authCommand -> applyAuth(authCommand, position);
-        };
-    }
-
-    private Result applyAuth(AuthCommand command, LogPosition position) {
-        WriteTxn writer = components.writer();
-        boolean wasEnabled = auth().enabled();
-        if (command instanceof AuthCommand.Enable && !wasEnabled && hasV2Accounts()) {
-            components.auth().requireRootUser();
-            // Record the index first, so that no reader sees auth enabled together with the
-            // previously recorded index.
-            putMeta(
-                    AUTH_ENABLED_AT_KEY,
-                    ByteBuffer.allocate(Long.BYTES).putLong(v2Store().index()).array());
-        }
-        return components
-                .auth()
-                .apply(command, writer.revision(), position.index(), protocol, writer.batch());
-    }
-
-    private boolean hasV2Accounts() {
-        return v2Store().peek(V2Store.AUTH_ROOT) instanceof V2Result.Found;
-    }
-
     /**
      * Returns the index that the v2 store had when auth was last enabled while v2 accounts existed,
      * or 0 if that never happened. While auth is enabled, v2 accounts that were written at or
@@ -361,49 +285,14 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Advances the v2 store index for a cluster change, because etcd keeps its members in the v2
-     * store.
-     *
-     * @param v2IndexCount the number of v2 indexes that the change consumes
-     */
-    private Result.Done recordClusterChange(int v2IndexCount) {
-        WriteBatch batch = components.writer().batch();
-        if (protocol.isEtcdCompatible() && !etcdReleaseLine().hasV2Store()) {
-            // Snapshots of these etcd versions have no v2 index, so advancing it would make members
-            // that install a snapshot diverge from the others.
-            v2Store.resetIfEmpty(batch);
-        } else {
-            for (int i = 0; i < v2IndexCount; i++) v2Store.recordClusterChange(batch);
-        }
-        return doneResult();
-    }
-
-    /**
      * Returns the learner limit to enforce at apply time. In native mode the proposer enforces it,
      * so that no local setting affects the outcome of an entry.
      */
-    private int maxLearners() {
+    int maxLearners() {
         if (!protocol.isEtcdCompatible()) return Integer.MAX_VALUE;
         return etcdReleaseLine() == EtcdReleaseLine.V3_5
                 ? 1
                 : protocol.etcdSettings().maxLearners();
-    }
-
-    private Result.Alarms alarmResult(List<Alarm> changedAlarms) {
-        return new Result.Alarms(components.writer().revision(), changedAlarms);
-    }
-
-    private Result compact(Command.Compact command) {
-        WriteTxn writer = components.writer();
-        long previousRevision = writer.compactRevision();
-        Result.Compact result = writer.apply(command);
-        boolean hash = hashPolicy.shouldHash(store.sizeInUse(), protocol.isEtcdCompatible());
-        components.compactor().schedule(command.revision(), previousRevision, hash, writer.batch());
-        return result;
-    }
-
-    private Result.Done doneResult() {
-        return new Result.Done(components.writer().revision());
     }
 
     private void publish(LogPosition position) {
@@ -482,6 +371,11 @@ public final class StateMachine implements AutoCloseable {
      */
     public void setSpillAction(Runnable action) {
         spillAction = action;
+    }
+
+    /** Returns the current components, which a snapshot install replaces. */
+    StateComponents components() {
+        return components;
     }
 
     private StateComponents loadComponents(ReadView view, LeaseStore leases) {
