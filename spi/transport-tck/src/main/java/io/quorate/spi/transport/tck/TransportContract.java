@@ -1,5 +1,19 @@
 package io.quorate.spi.transport.tck;
 
+import static io.quorate.spi.transport.tck.TestSockets.freeAddress;
+import static io.quorate.spi.transport.tck.TestSockets.isClosedByPeer;
+import static io.quorate.spi.transport.tck.TestSockets.respondWithBadRequest;
+import static io.quorate.spi.transport.tck.TestSockets.url;
+import static io.quorate.spi.transport.tck.TestSockets.write;
+import static io.quorate.spi.transport.tck.TransportAssertions.TIMEOUT_SECONDS;
+import static io.quorate.spi.transport.tck.TransportAssertions.assertMessageContains;
+import static io.quorate.spi.transport.tck.TransportAssertions.assertSnapshotFails;
+import static io.quorate.spi.transport.tck.TransportAssertions.await;
+import static io.quorate.spi.transport.tck.TransportAssertions.awaitNext;
+import static io.quorate.spi.transport.tck.TransportAssertions.encode;
+import static io.quorate.spi.transport.tck.TransportAssertions.exchangeMessages;
+import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivered;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,7 +27,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
-import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportProvider;
@@ -30,8 +43,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -46,12 +57,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.TimeoutException;
 
 /**
  * The TCK for {@link io.quorate.spi.transport.Transport}: one test per clause of its contract. A
@@ -61,8 +71,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 @Timeout(120)
 @DisplayNameGeneration(DisplayNameGenerator.Standard.class)
 public abstract class TransportContract {
-    private static final long TIMEOUT_SECONDS = 30;
-
     /** Invalid URLs that a member list may contain. */
     private static final List<String> INVALID_URLS =
             List.of("", "127.0.0.1:9", "http://", "http://a b:1", "http://a:65536", "ftp://a:1");
@@ -364,8 +372,7 @@ public abstract class TransportContract {
     @Tag("EX-08")
     void clusterIdMismatchIsRejectedOnBothSides() throws Exception {
         TestPeer a = openPeer(1);
-        TestPeer otherClusterPeer =
-                openPeer(Options.of(2).withClusterId(0xc2), shortTimeoutSettings());
+        TestPeer otherClusterPeer = openPeer(Options.of(2).withClusterId(0xc2));
         a.transport.putPeer(otherClusterPeer.asPeer());
         Rejection localRejection = awaitNext(a.rejections);
         Rejection remoteRejection = awaitNext(otherClusterPeer.rejections);
@@ -394,7 +401,7 @@ public abstract class TransportContract {
     @Tag("PE-12")
     void differentMajorVersionIsRejected() throws Exception {
         TestPeer a = openPeer(1);
-        TestPeer newerPeer = openPeer(Options.of(2).withVersion("4.0.0"), shortTimeoutSettings());
+        TestPeer newerPeer = openPeer(Options.of(2).withVersion("4.0.0"));
         a.transport.putPeer(newerPeer.asPeer());
         Rejection rejection = awaitNext(a.rejections);
         assertEquals(RejectionReason.INCOMPATIBLE_VERSION, rejection.reason());
@@ -404,7 +411,7 @@ public abstract class TransportContract {
     @Test
     void differentMinorVersionIsAccepted() throws Exception {
         TestPeer a = openPeer(1);
-        TestPeer newerPeer = openPeer(Options.of(2).withVersion("3.8.0"), shortTimeoutSettings());
+        TestPeer newerPeer = openPeer(Options.of(2).withVersion("3.8.0"));
         a.transport.putPeer(newerPeer.asPeer());
         sendUntilDelivered(a, newerPeer, encode(1));
     }
@@ -669,9 +676,7 @@ public abstract class TransportContract {
         CompletableFuture<Void> sendFuture =
                 a.transport.sendSnapshot(2, new byte[0], new TestSnapshotBody(out -> out.write(1)));
         // Longer than the idle timeout of the short-timeout settings.
-        assertThrows(
-                java.util.concurrent.TimeoutException.class,
-                () -> sendFuture.get(4, TimeUnit.SECONDS));
+        assertThrows(TimeoutException.class, () -> sendFuture.get(4, TimeUnit.SECONDS));
         finishInstall.countDown();
         sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
@@ -689,14 +694,8 @@ public abstract class TransportContract {
     void messagesAndSnapshotsAreDeliveredOverTls(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
         TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
-        TestPeer a =
-                openPeer(
-                        Options.of(1).with(keyPair.createTlsConfig(true, keyPair)),
-                        shortTimeoutSettings());
-        TestPeer b =
-                openPeer(
-                        Options.of(2).with(keyPair.createTlsConfig(true, keyPair)),
-                        shortTimeoutSettings());
+        TestPeer a = openPeer(Options.of(1).with(keyPair.createTlsConfig(true, keyPair)));
+        TestPeer b = openPeer(Options.of(2).with(keyPair.createTlsConfig(true, keyPair)));
         a.transport.putPeer(b.asPeer());
         b.transport.putPeer(a.asPeer());
         byte[] largePayload = randomBytes(4 << 20);
@@ -716,12 +715,9 @@ public abstract class TransportContract {
         TestKeyPair untrustedKeyPair = TestKeyPair.generate(directory, "other");
         TestPeer a =
                 openPeer(
-                        Options.of(1).with(untrustedKeyPair.createTlsConfig(true, trustedKeyPair)),
-                        shortTimeoutSettings());
+                        Options.of(1).with(untrustedKeyPair.createTlsConfig(true, trustedKeyPair)));
         TestPeer b =
-                openPeer(
-                        Options.of(2).with(trustedKeyPair.createTlsConfig(true, trustedKeyPair)),
-                        shortTimeoutSettings());
+                openPeer(Options.of(2).with(trustedKeyPair.createTlsConfig(true, trustedKeyPair)));
         a.transport.putPeer(b.asPeer());
         for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
         a.transport.send(2, encode(1));
@@ -734,10 +730,7 @@ public abstract class TransportContract {
         assumeTrue(supportsTls());
         TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
         TestPeer a = openPeer(1);
-        TestPeer b =
-                openPeer(
-                        Options.of(2).with(keyPair.createTlsConfig(false, keyPair)),
-                        shortTimeoutSettings());
+        TestPeer b = openPeer(Options.of(2).with(keyPair.createTlsConfig(false, keyPair)));
         a.transport.putPeer(new Peer(2, List.of(url(b.address()))));
         for (int i = 0; i < 2; i++) assertEquals(2, awaitNext(a.unreachableIds));
         assertTrue(b.messages.isEmpty());
@@ -750,9 +743,7 @@ public abstract class TransportContract {
         TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
         Options tlsOptions = Options.of(1).with(keyPair.createTlsConfig(true, keyPair));
         TransportException exception =
-                assertThrows(
-                        TransportException.class,
-                        () -> openPeer(tlsOptions, shortTimeoutSettings()));
+                assertThrows(TransportException.class, () -> openPeer(tlsOptions));
         assertMessageContains(exception, "TLS");
     }
 
@@ -769,8 +760,7 @@ public abstract class TransportContract {
                                                     .replace("GET", "seen")
                                                     .getBytes(StandardCharsets.US_ASCII));
                                     out.flush();
-                                }),
-                        shortTimeoutSettings());
+                                }));
         try (Socket socket = new Socket(a.address().getAddress(), a.address().getPort())) {
             write(socket, "GET /version HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             byte[] response = socket.getInputStream().readNBytes(13);
@@ -849,7 +839,11 @@ public abstract class TransportContract {
     }
 
     private TestPeer openPeer(long id) {
-        return openPeer(Options.of(id), shortTimeoutSettings());
+        return openPeer(Options.of(id));
+    }
+
+    private TestPeer openPeer(Options options) {
+        return openPeer(options, shortTimeoutSettings());
     }
 
     private TestPeer openPeer(Options options, Map<String, String> settings) {
@@ -873,29 +867,6 @@ public abstract class TransportContract {
         return link;
     }
 
-    /** Resends a message until it arrives. A transport may lose some messages, but not all. */
-    private static ReceivedPayload sendUntilDelivered(TestPeer from, TestPeer to, byte[] message)
-            throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (System.nanoTime() - deadline < 0) {
-            from.transport.send(to.id, message);
-            long pollMillis = message.length > 1 << 20 ? 2000 : 200;
-            for (ReceivedPayload received = to.messages.poll(pollMillis, TimeUnit.MILLISECONDS);
-                    received != null;
-                    received = to.messages.poll()) {
-                if (Arrays.equals(message, received.body())) return received;
-            }
-        }
-        throw new AssertionError("the message did not arrive; rejections: " + from.rejections);
-    }
-
-    /** Waits until new messages have arrived in both directions. */
-    private static void exchangeMessages(TestPeer a, TestPeer b) throws InterruptedException {
-        byte[] message = encode(System.nanoTime());
-        sendUntilDelivered(a, b, message);
-        sendUntilDelivered(b, a, message);
-    }
-
     private static void drainReceivedNumbers(TestPeer peer, Set<Long> receivedNumbers) {
         for (ReceivedPayload received = peer.messages.poll();
                 received != null;
@@ -904,107 +875,9 @@ public abstract class TransportContract {
         }
     }
 
-    private static <T> T awaitNext(BlockingQueue<T> queue) throws InterruptedException {
-        T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertNotNull(next, "timed out waiting for a callback");
-        return next;
-    }
-
-    private static void assertSnapshotFails(
-            CompletableFuture<Void> sendFuture, String expectedMessagePart) {
-        ExecutionException thrown =
-                assertThrows(
-                        ExecutionException.class,
-                        () -> sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        assertMessageContains(
-                assertInstanceOf(TransportException.class, thrown.getCause()), expectedMessagePart);
-    }
-
-    private static void assertMessageContains(Throwable error, String expectedMessagePart) {
-        String message = error.getMessage();
-        assertTrue(message != null && message.contains(expectedMessagePart), message);
-    }
-
-    private static void await(CountDownLatch latch) {
-        try {
-            assertTrue(latch.await(TIMEOUT_SECONDS, TimeUnit.SECONDS));
-        } catch (InterruptedException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private static void write(Socket socket, byte[] bytes) throws IOException {
-        OutputStream out = socket.getOutputStream();
-        out.write(bytes);
-        out.flush();
-    }
-
-    private static boolean isClosedByPeer(Socket socket) {
-        try (InputStream in = socket.getInputStream()) {
-            while (in.read() >= 0) continue;
-            return true;
-        } catch (java.net.SocketTimeoutException e) {
-            return false;
-        } catch (IOException e) {
-            return true;
-        }
-    }
-
-    private static void respondWithBadRequest(ServerSocket httpServer) {
-        while (!httpServer.isClosed()) {
-            try (Socket socket = httpServer.accept()) {
-                socket.getInputStream().read();
-                write(
-                        socket,
-                        "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"
-                                .getBytes(StandardCharsets.US_ASCII));
-            } catch (IOException e) {
-                // Continues with the next connection.
-            }
-        }
-    }
-
-    private static InetSocketAddress freeAddress() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return (InetSocketAddress) socket.getLocalSocketAddress();
-        }
-    }
-
-    private static String url(InetSocketAddress address) {
-        return "http://localhost:" + address.getPort();
-    }
-
     private static byte[] randomBytes(int size) {
         byte[] bytes = new byte[size];
         new Random(size).nextBytes(bytes);
         return bytes;
-    }
-
-    private static byte[] encode(long number) {
-        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
-    }
-
-    /** A snapshot body that delegates to a lambda and records whether it was closed. */
-    private static final class TestSnapshotBody implements SnapshotBody {
-        private final BodyWriter writer;
-        private final AtomicBoolean closed = new AtomicBoolean();
-
-        TestSnapshotBody(BodyWriter writer) {
-            this.writer = writer;
-        }
-
-        @Override
-        public void writeTo(OutputStream out) throws IOException {
-            writer.writeTo(out);
-        }
-
-        @Override
-        public void close() {
-            closed.set(true);
-        }
-    }
-
-    private interface BodyWriter {
-        void writeTo(OutputStream out) throws IOException;
     }
 }

@@ -1,0 +1,81 @@
+package io.quorate.spi.transport.tck;
+
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.transport.TransportException;
+import io.quorate.spi.transport.tck.TestPeer.ReceivedPayload;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/** Waits for deliveries, callbacks and failures, and fails the test if they do not occur. */
+final class TransportAssertions {
+    static final long TIMEOUT_SECONDS = 30;
+
+    private TransportAssertions() {}
+
+    /** Resends a message until it arrives. A transport may lose some messages, but not all. */
+    static ReceivedPayload sendUntilDelivered(TestPeer from, TestPeer to, byte[] message)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        while (System.nanoTime() - deadline < 0) {
+            from.transport.send(to.id, message);
+            long pollMillis = message.length > 1 << 20 ? 2000 : 200;
+            for (ReceivedPayload received = to.messages.poll(pollMillis, TimeUnit.MILLISECONDS);
+                    received != null;
+                    received = to.messages.poll()) {
+                if (Arrays.equals(message, received.body())) return received;
+            }
+        }
+        throw new AssertionError("the message did not arrive; rejections: " + from.rejections);
+    }
+
+    /** Waits until new messages have arrived in both directions. */
+    static void exchangeMessages(TestPeer a, TestPeer b) throws InterruptedException {
+        byte[] message = encode(System.nanoTime());
+        sendUntilDelivered(a, b, message);
+        sendUntilDelivered(b, a, message);
+    }
+
+    static <T> T awaitNext(BlockingQueue<T> queue) throws InterruptedException {
+        T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        assertNotNull(next, "timed out waiting for a callback");
+        return next;
+    }
+
+    static void assertSnapshotFails(
+            CompletableFuture<Void> sendFuture, String expectedMessagePart) {
+        ExecutionException thrown =
+                assertThrows(
+                        ExecutionException.class,
+                        () -> sendFuture.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        assertMessageContains(
+                assertInstanceOf(TransportException.class, thrown.getCause()), expectedMessagePart);
+    }
+
+    static void assertMessageContains(Throwable error, String expectedMessagePart) {
+        String message = error.getMessage();
+        assertTrue(message != null && message.contains(expectedMessagePart), message);
+    }
+
+    static void await(CountDownLatch latch) {
+        try {
+            assertTrue(latch.await(TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Returns a message that consists of a number. */
+    static byte[] encode(long number) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
+    }
+}
