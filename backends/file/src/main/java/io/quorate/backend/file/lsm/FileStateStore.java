@@ -2,7 +2,6 @@ package io.quorate.backend.file.lsm;
 
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
@@ -10,7 +9,6 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
-import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
 import org.jspecify.annotations.Nullable;
@@ -19,10 +17,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -53,11 +49,6 @@ import java.util.function.LongPredicate;
  * a read error, fails the store permanently.
  */
 public final class FileStateStore implements StateStore {
-    /** The SSTable format. Format 2 stores large values in overflow blocks. */
-    private static final int FORMAT_VERSION = 2;
-
-    private static final String PLUGIN_NAME = "file";
-
     /** Commits stall when frozen memtables use more than this multiple of the memtable size. */
     private static final int MAX_FROZEN_MEMTABLES = 3;
 
@@ -136,58 +127,12 @@ public final class FileStateStore implements StateStore {
         FileIo io = env.io();
         Path directory = env.directory();
         try {
-            // The format marker is written last, so if it exists, a missing manifest means
-            // corruption.
-            boolean hasMarker = FormatMarker.find(io, directory).isPresent();
-            if (hasMarker) checkFormat(io, directory);
-            DirectoryLock.recover(io, directory);
-            Manifest manifest = readOrCreateManifest(io, directory, hasMarker);
-            if (!hasMarker) checkFormat(io, directory);
-            deleteOrphanedTables(io, directory, manifest);
+            Manifest manifest = LsmRecovery.recover(io, directory);
             SsTableFiles files = new SsTableFiles(io, directory, settings, manifest.nextTableId());
             List<SsTable> tables = files.openAll(manifest.tables());
             return new FileStateStore(env, settings, directoryLock, files, manifest, tables);
         } catch (IOException e) {
             throw StorageException.of("cannot open the state store in " + directory, e);
-        }
-    }
-
-    private static void checkFormat(FileIo io, Path directory) {
-        int foundFormatVersion =
-                new FormatMarker(PLUGIN_NAME, StorageProvider.Part.STATE, FORMAT_VERSION)
-                        .verifyOrCreate(io, directory);
-        if (foundFormatVersion == FORMAT_VERSION) return;
-        throw new StorageException.IncompatibleFormatException(
-                directory
-                        + " was written in format "
-                        + foundFormatVersion
-                        + " by a build before the first release; this server reads format "
-                        + FORMAT_VERSION
-                        + ". Save a snapshot with that build and restore it with this one.");
-    }
-
-    private static Manifest readOrCreateManifest(FileIo io, Path directory, boolean hasMarker)
-            throws IOException {
-        Path file = Manifest.path(directory);
-        if (io.exists(file)) return Manifest.read(io, directory);
-        if (hasMarker || io.list(directory).stream().anyMatch(path -> SsTable.parseId(path) != 0)) {
-            throw new StorageException.CorruptionException(
-                    file + " is missing; restore this member from its peers or from a backup",
-                    null);
-        }
-        Manifest manifest = Manifest.empty();
-        manifest.write(io, directory);
-        return manifest;
-    }
-
-    /** Deletes SSTables that the manifest does not list, which a crash may have left behind. */
-    private static void deleteOrphanedTables(FileIo io, Path directory, Manifest manifest)
-            throws IOException {
-        Set<Long> liveIds = new HashSet<>();
-        for (Manifest.TableRef table : manifest.tables()) liveIds.add(table.id());
-        for (Path path : io.list(directory)) {
-            long id = SsTable.parseId(path);
-            if (id != 0 && !liveIds.contains(id)) io.delete(path);
         }
     }
 

@@ -15,7 +15,6 @@ import io.quorate.spi.storage.StorageProvider;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,9 +27,10 @@ import java.util.concurrent.CompletableFuture;
  * record format and {@link WalRecovery} for crash recovery.
  *
  * <p>{@link #append} updates the in-memory index and encodes the batch into the staging group. A
- * single writer thread takes that group, then writes and syncs it while the next group is being
- * staged (group commit). {@link AppendCompleter} completes the futures in order. A slower disk
- * therefore leads to larger groups, and there is almost no idle time between fsyncs.
+ * single writer thread takes that group, then writes and syncs it with the {@link SegmentWriter}
+ * while the next group is being staged (group commit). {@link AppendCompleter} completes the
+ * futures in order. A slower disk therefore leads to larger groups, and there is almost no idle
+ * time between fsyncs.
  *
  * <p>If the disk is full, the batches that did not reach it are rolled back and fail with {@link
  * StorageException.NoSpaceException}. Any other write or fsync error fails the log permanently,
@@ -59,17 +59,7 @@ public final class FileRaftLog implements RaftLog {
     private final AppendCompleter completer = new AppendCompleter();
 
     // Confined to the writer thread, and to the opening thread before the writer starts.
-    private final WalWatermark watermark;
-    private @Nullable WalSegment currentSegment; // null until the first batch of a new log
-    // Null in a format 1 directory that has no head marker yet.
-    private @Nullable WalHeadMarker head;
-    // Set after a failed roll: a newer segment may exist on disk that records the current segment's
-    // end offset, so nothing more may be appended to the current segment.
-    private boolean mustRoll;
-    private long writeOffset;
-    private long groupNumber;
-    // If positive, a RESUME record must first invalidate a failed or torn group.
-    private long resumeGroupNumber;
+    private final SegmentWriter segmentWriter;
     private WalState logState; // as of the last synced group
     private @Nullable WalGroup spareGroup;
 
@@ -106,26 +96,19 @@ public final class FileRaftLog implements RaftLog {
         this.maxGroupBytes = settings.groupBytes();
         stagingGroup = new WalGroup(maxGroupBytes);
         spareGroup = new WalGroup(maxGroupBytes);
-        this.watermark = new WalWatermark(env.io(), directory);
         index = recoveryResult.index();
         identity = recoveryResult.identity();
         hardState = recoveryResult.hardState();
         durableIndex = index.lastIndex();
         segments.addAll(recoveryResult.chain());
-        currentSegment = segments.peekLast();
-        head = headMarker;
-        writeOffset = recoveryResult.endOffset();
-        groupNumber = recoveryResult.groupNumber();
-        resumeGroupNumber =
-                recoveryResult.mustResume() ? recoveryResult.highestGroupNumber() + 1 : 0;
         logState = new WalState(recoveryResult);
         preallocator = createPreallocator(settings, recoveryResult);
+        segmentWriter =
+                new SegmentWriter(env, preallocator, headMarker, recoveryResult, this::addSegment);
         boolean durable = false;
         try {
-            if (currentSegment != null) syncRecoveredTail();
-            if (currentSegment != null && resumeGroupNumber == 0) {
-                stagingGroup.open(currentSegment, writeOffset, groupNumber + 1, logState);
-            }
+            segmentWriter.syncRecoveredTail();
+            if (segmentWriter.hasCleanTail()) segmentWriter.position(stagingGroup, logState);
             segmentFreeBytes = stagingGroup.segmentFreeBytes();
             durable = true;
         } finally {
@@ -206,6 +189,7 @@ public final class FileRaftLog implements RaftLog {
 
     private SegmentPreallocator createPreallocator(
             WalSettings settings, WalRecovery.Result recoveryResult) throws IOException {
+        WalSegment lastSegment = segments.peekLast();
         long highestId = 0;
         for (WalSegment segment : recoveryResult.chain()) {
             highestId = Math.max(highestId, segment.id);
@@ -218,21 +202,11 @@ public final class FileRaftLog implements RaftLog {
                         env.io(),
                         directory,
                         settings.segmentBytes(),
-                        currentSegment == null ? 0 : currentSegment.bytes,
+                        lastSegment == null ? 0 : lastSegment.bytes,
                         highestId + 1,
                         this::markFailed);
         for (WalSegment segment : recoveryResult.unusedSegments()) newPreallocator.release(segment);
         return newPreallocator;
-    }
-
-    /**
-     * Syncs the recovered segment, which may exist only in the page cache if the process was
-     * killed. Also invalidates a torn tail before anything is written over it.
-     */
-    @SuppressWarnings("NullAway") // called only while there is a current segment
-    private void syncRecoveredTail() throws IOException {
-        currentSegment.sync();
-        if (resumeGroupNumber > 0) writeResumeRecord();
     }
 
     @Override
@@ -515,7 +489,7 @@ public final class FileRaftLog implements RaftLog {
     private void closeFiles() throws IOException {
         preallocator.close();
         for (WalSegment segment : segments) segment.close();
-        watermark.close();
+        segmentWriter.close();
     }
 
     /** Waits uninterruptibly for a thread to exit, preserving the caller's interrupt status. */
@@ -604,7 +578,7 @@ public final class FileRaftLog implements RaftLog {
         List<WalBatch> batches = group == null ? List.of() : group.batches();
         try {
             if (group == null) return takeNextGroup();
-            writeAndSync(group);
+            segmentWriter.writeAndSync(group);
             return completeGroup(group);
         } catch (StorageException.NoSpaceException e) {
             rollBack(batches, e);
@@ -639,125 +613,23 @@ public final class FileRaftLog implements RaftLog {
      * a new segment, as needed.
      */
     private WalGroup openStagingGroup() throws IOException {
-        if (resumeGroupNumber > 0 && currentSegment != null) writeResumeRecord();
+        segmentWriter.invalidateFailedGroup();
         long neededBytes;
         synchronized (lock) {
             neededBytes = backlog.peek().bytes;
         }
-        if (currentSegment == null
-                || mustRoll
-                || writeOffset + neededBytes > currentSegment.bytes) {
-            rollSegment(neededBytes);
-        }
+        segmentWriter.rollIfNeeded(neededBytes, logState);
         synchronized (lock) {
-            stagingGroup.open(
-                    Objects.requireNonNull(currentSegment),
-                    writeOffset,
-                    Math.max(groupNumber, resumeGroupNumber) + 1,
-                    logState);
+            segmentWriter.position(stagingGroup, logState);
             stagingGroup.reserve(neededBytes);
             stageBacklog();
             return takeStagedGroup();
         }
     }
 
-    /**
-     * Starts a new segment and writes its header record as a separate group. A failed write may
-     * still have stored that record, and recovery would then truncate the current segment at the
-     * recorded offset. After such a failure, nothing more is appended to the current segment.
-     */
-    private void rollSegment(long batchBytes) throws IOException {
-        WalSegment segment = preallocator.take(batchBytes + WalFormat.SEGMENT_HEADER_BYTES);
-        long headerGroupNumber = Math.max(groupNumber, resumeGroupNumber) + 1;
-        long[] headerValues =
-                logState.toSegmentHeader(
-                                currentSegment == null ? 0 : currentSegment.id, writeOffset)
-                        .toValues();
-        ByteBuffer record = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
-        long groupField = WalFormat.groupField(headerGroupNumber, true, true);
-        WalFormat.putControl(
-                record, 0, segment.id, groupField, WalFormat.SEGMENT_HEADER, headerValues);
-        try {
-            segment.write(record.flip(), 0);
-        } catch (FileIo.DiskFullException e) {
-            mustRoll = true;
-            preallocator.release(segment);
-            throw StorageException.of("cannot write " + segment.path, e);
-        }
+    private void addSegment(WalSegment segment) {
         synchronized (lock) {
             segments.add(segment);
-        }
-        sync(segment);
-        currentSegment = segment;
-        writeOffset = WalFormat.SEGMENT_HEADER_BYTES;
-        groupNumber = headerGroupNumber;
-        resumeGroupNumber = 0;
-        mustRoll = false;
-        preallocator.prepareAsync();
-    }
-
-    /** Updates the head marker to the current segment, before the first batch is written to it. */
-    @SuppressWarnings("NullAway") // called only while there is a current segment
-    private void advanceHeadMarker() {
-        if (head != null && head.segmentId() == currentSegment.id) return;
-        WalHeadMarker newHeadMarker = new WalHeadMarker(currentSegment.id, currentSegment.bytes);
-        try {
-            newHeadMarker.write(env.io(), directory, head);
-        } catch (IOException e) {
-            throw StorageException.of("cannot write the head marker in " + directory, e);
-        }
-        head = newHeadMarker;
-    }
-
-    /**
-     * Writes a {@link WalFormat#RESUME} record, which invalidates what a torn or failed group left
-     * after {@link #writeOffset}.
-     */
-    @SuppressWarnings("NullAway") // called only while there is a current segment
-    private void writeResumeRecord() throws IOException {
-        if (currentSegment.bytes - writeOffset < WalFormat.controlBytes(0)) {
-            return; // no record fits, so there is nothing to invalidate
-        }
-        ByteBuffer record = ByteBuffer.allocate(WalFormat.controlBytes(0));
-        long groupField = WalFormat.groupField(resumeGroupNumber, true, true);
-        WalFormat.putControl(record, writeOffset, currentSegment.id, groupField, WalFormat.RESUME);
-        try {
-            currentSegment.write(record.flip(), writeOffset);
-        } catch (FileIo.DiskFullException e) {
-            throw StorageException.of("cannot write " + currentSegment.path, e);
-        }
-        currentSegment.sync();
-        writeOffset += WalFormat.controlBytes(0);
-        groupNumber = resumeGroupNumber;
-        resumeGroupNumber = 0;
-    }
-
-    private void writeAndSync(WalGroup writeGroup) throws IOException {
-        advanceHeadMarker();
-        WalSegment segment = writeGroup.segment();
-        long startNanos = System.nanoTime();
-        try {
-            segment.write(writeGroup.bytes(), writeGroup.start());
-        } catch (FileIo.DiskFullException e) {
-            resumeGroupNumber = Math.max(groupNumber, resumeGroupNumber) + 2;
-            throw StorageException.of("cannot write " + segment.path, e);
-        }
-        long writtenNanos = System.nanoTime();
-        sync(segment);
-        env.observe(StorageEnv.Timing.LOG_WRITE, writtenNanos - startNanos);
-        env.observe(StorageEnv.Timing.LOG_FSYNC, System.nanoTime() - writtenNanos);
-        watermark.advance(segment.id, writeGroup.end());
-    }
-
-    private static void sync(WalSegment segment) {
-        try {
-            segment.sync();
-        } catch (IOException e) {
-            throw new StorageException.FatalException(
-                    "fsync of "
-                            + segment.path
-                            + " failed; check the disk, then restart this member",
-                    e);
         }
     }
 
@@ -767,9 +639,7 @@ public final class FileRaftLog implements RaftLog {
      */
     private @Nullable WalGroup completeGroup(WalGroup syncedGroup) {
         List<WalBatch> batches = syncedGroup.batches();
-        groupNumber = syncedGroup.number();
-        resumeGroupNumber = 0;
-        writeOffset = syncedGroup.end();
+        segmentWriter.advancePast(syncedGroup);
         List<WalSegment> releasedSegments = new ArrayList<>();
         WalGroup nextGroup = null;
         boolean moreToWrite;
@@ -821,7 +691,7 @@ public final class FileRaftLog implements RaftLog {
             failedBatches = drainPending(batches);
             for (WalBatch batch : failedBatches.reversed()) undo(batch);
             durableIndex = index.lastIndex();
-            segmentFreeBytes = currentSegment == null ? 0 : currentSegment.bytes - writeOffset;
+            segmentFreeBytes = segmentWriter.freeBytes();
             lastFuture = CompletableFuture.completedFuture(null);
         }
         completer.complete(failedBatches, cause);
