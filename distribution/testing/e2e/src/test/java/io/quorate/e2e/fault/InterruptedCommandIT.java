@@ -84,6 +84,11 @@ final class InterruptedCommandIT {
         boolean run(Fault fault) throws IOException;
     }
 
+    private interface DataDirectoryCommand {
+        /** Prepares a new member, and returns the command that creates its data directory. */
+        List<String> prepare(Member target) throws IOException;
+    }
+
     /** Creates a killed member with v2 and v3 keys and auth enabled, and backups of it. */
     @BeforeAll
     static void createSource() {
@@ -114,20 +119,17 @@ final class InterruptedCommandIT {
 
     @Test
     void migrateIntoAnEmptyDirectoryIsAtomic() throws IOException {
-        runWithFaults(
-                fault -> {
-                    Member target = createMember();
+        assertCreatesDataDirectoryAtomically(
+                target -> {
                     Files.createDirectory(target.dataDir());
-                    return verifyDataDirectoryCreation(
-                            fault,
-                            target.addFlags("--storage-state=xodus"),
-                            etcdutlCommand(
-                                    "migrate",
-                                    "--data-dir",
-                                    sourceDataDir,
-                                    "--into",
-                                    target.dataDir(),
-                                    "--storage-state=xodus"));
+                    target.addFlags("--storage-state=xodus");
+                    return etcdutlCommand(
+                            "migrate",
+                            "--data-dir",
+                            sourceDataDir,
+                            "--into",
+                            target.dataDir(),
+                            "--storage-state=xodus");
                 },
                 new Fault(FaultKind.TERM, "write */log/*.wal*"),
                 new Fault(FaultKind.ENOSPC, "write */state/*.xd"));
@@ -135,39 +137,27 @@ final class InterruptedCommandIT {
 
     @Test
     void restoreWithAWalDirectoryIsAtomic() throws IOException {
-        runWithFaults(
-                fault -> {
-                    Member target = createMember();
+        assertCreatesDataDirectoryAtomically(
+                target -> {
                     String walDirFlag = "--wal-dir=" + target.directory().resolve("wal");
-                    return verifyDataDirectoryCreation(
-                            fault,
-                            target.addFlags(walDirFlag),
-                            etcdutlCommand(
-                                    "snapshot",
-                                    "restore",
-                                    snapshot,
-                                    "--data-dir",
-                                    target.dataDir(),
-                                    walDirFlag));
+                    target.addFlags(walDirFlag);
+                    return etcdutlCommand(
+                            "snapshot",
+                            "restore",
+                            snapshot,
+                            "--data-dir",
+                            target.dataDir(),
+                            walDirFlag);
                 },
                 new Fault(FaultKind.KILL, "write */state/*.table"));
     }
 
     @Test
     void restoreOfAContinuousBackupIsAtomic() throws IOException {
-        runWithFaults(
-                fault -> {
-                    Member target = createMember();
-                    return verifyDataDirectoryCreation(
-                            fault,
-                            target,
-                            etcdutlCommand(
-                                    "backups",
-                                    "restore",
-                                    backupUrl,
-                                    "--data-dir",
-                                    target.dataDir()));
-                },
+        assertCreatesDataDirectoryAtomically(
+                target ->
+                        etcdutlCommand(
+                                "backups", "restore", backupUrl, "--data-dir", target.dataDir()),
                 new Fault(FaultKind.KILL, "write */work/*.table*"),
                 new Fault(FaultKind.ENOSPC, "write */work/*.table*"),
                 new Fault(FaultKind.ENOSPC, "write */state/*.table*"));
@@ -187,15 +177,8 @@ final class InterruptedCommandIT {
                         runSuccessfully(export);
                         assertEquals(List.of("restored.db"), fileNames(directory));
                     }
-                    Member etcd = MEMBERS.create("etcd", Binaries.etcd37(), FAST_ELECTION_FLAGS);
-                    runSuccessfully(
-                            command(
-                                    Binaries.etcdutl37(),
-                                    "snapshot",
-                                    "restore",
-                                    file,
-                                    "--data-dir",
-                                    etcd.dataDir()));
+                    Member etcd = createEtcdMember();
+                    restoreWithEtcd(file, etcd.dataDir());
                     etcd.start();
                     assertContainsSourceData(etcd);
                     etcd.kill();
@@ -207,33 +190,28 @@ final class InterruptedCommandIT {
 
     @Test
     void backupIsAtomic() throws IOException {
-        runWithFaults(
-                fault -> {
-                    Member target = createMember();
-                    return verifyDataDirectoryCreation(
-                            fault,
-                            target,
-                            etcdutlCommand(
-                                    "backup",
-                                    "--data-dir",
-                                    sourceDataDir,
-                                    "--backup-dir",
-                                    target.dataDir()));
-                },
+        assertCreatesDataDirectoryAtomically(
+                target ->
+                        etcdutlCommand(
+                                "backup",
+                                "--data-dir",
+                                sourceDataDir,
+                                "--backup-dir",
+                                target.dataDir()),
                 new Fault(FaultKind.KILL, "write */log/*.wal"));
     }
 
     @Test
     void etcdStartsOnlyOnACompletedRollback() throws IOException {
         Member source = createMember().addFlags("--transport=rafthttp");
-        ReleaseArtifacts.sh(source.directory(), "cp -R \"$1\" data", sourceDataDir);
+        copyDataDirectory(sourceDataDir, source);
         source.start();
         Cluster.await(() -> source.metric("quorate_cluster_protocol_version") == 0, () -> "");
         source.stop();
         runWithFaults(
                 fault -> {
-                    Member etcd = MEMBERS.create("etcd", Binaries.etcd37(), FAST_ELECTION_FLAGS);
-                    ReleaseArtifacts.sh(etcd.directory(), "cp -R \"$1\" data", source.dataDir());
+                    Member etcd = createEtcdMember();
+                    copyDataDirectory(source.dataDir(), etcd);
                     List<String> rollback =
                             etcdutlCommand("rollback", "--data-dir", etcd.dataDir());
                     Exec.Result result = run(rollback, fault, etcd.directory());
@@ -255,7 +233,7 @@ final class InterruptedCommandIT {
         runWithFaults(
                 fault -> {
                     Member copy = createMember();
-                    ReleaseArtifacts.sh(copy.directory(), "cp -R \"$1\" data", sourceDataDir);
+                    copyDataDirectory(sourceDataDir, copy);
                     boolean faultInjected = false;
                     for (List<String> command :
                             List.of(
@@ -399,11 +377,18 @@ final class InterruptedCommandIT {
         }
     }
 
-    private static boolean verifyDataDirectoryCreation(
-            Fault fault, Member target, List<String> command) throws IOException {
+    private static void assertCreatesDataDirectoryAtomically(
+            DataDirectoryCommand command, Fault... faults) throws IOException {
+        runWithFaults(fault -> verifyDataDirectoryCreation(command, fault), faults);
+    }
+
+    private static boolean verifyDataDirectoryCreation(DataDirectoryCommand creation, Fault fault)
+            throws IOException {
+        Member target = createMember();
+        List<String> command = creation.prepare(target);
         Exec.Result result = run(command, fault, target.directory());
         if (Files.notExists(target.dataDir()) || fileNames(target.dataDir()).isEmpty()) {
-            // Only a command that fails before it begins the stores leaves no trace.
+            // Only a command that fails before it creates the stores leaves no trace.
             assertTrue(
                     result.stderr().contains(INJECTED_MESSAGE + "mkdir")
                             || result.stderr().contains("/work"),
@@ -433,9 +418,16 @@ final class InterruptedCommandIT {
     }
 
     private static void assertRestores(Path file) {
-        Path restored = MEMBERS.newDirectory("restored");
+        restoreWithEtcd(file, MEMBERS.newDirectory("restored"));
+    }
+
+    private static void restoreWithEtcd(Path file, Path dataDir) {
         runSuccessfully(
-                command(Binaries.etcdutl37(), "snapshot", "restore", file, "--data-dir", restored));
+                command(Binaries.etcdutl37(), "snapshot", "restore", file, "--data-dir", dataDir));
+    }
+
+    private static void copyDataDirectory(Path source, Member target) {
+        ReleaseArtifacts.sh(target.directory(), "cp -R \"$1\" data", source);
     }
 
     /**
@@ -457,6 +449,10 @@ final class InterruptedCommandIT {
     private static Member createMember() {
         return MEMBERS.create("target", Binaries.quorate(), FAST_ELECTION_FLAGS)
                 .withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    }
+
+    private static Member createEtcdMember() {
+        return MEMBERS.create("etcd", Binaries.etcd37(), FAST_ELECTION_FLAGS);
     }
 
     private static Exec.Result run(List<String> command, Fault fault, Path faultRoot) {
