@@ -10,6 +10,18 @@ import java.io.UncheckedIOException;
 public final class CompletionScript {
     private CompletionScript() {}
 
+    /** Returns the {@code completion} command of a tool, which prints the script for a shell. */
+    public static Command command(String tool) {
+        return Command.leaf(
+                        "completion [bash|zsh|fish|powershell]",
+                        "Generate completion script",
+                        invocation ->
+                                invocation
+                                        .terminal()
+                                        .print(of(invocation.arguments().getFirst(), tool)))
+                .withChoices("bash", "zsh", "fish", "powershell");
+    }
+
     /**
      * Returns the script as a byte string.
      *

@@ -2,6 +2,7 @@ package io.quorate.etcdutl;
 
 import io.quorate.cli.CliDialect;
 import io.quorate.cli.Command;
+import io.quorate.cli.CompletionScript;
 import io.quorate.cli.Program;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
@@ -30,7 +31,7 @@ final class Etcdutl {
                                 "",
                                 BackupCommand.command(installation),
                                 BackupsCommands.command(installation),
-                                CompletionCommand.command(),
+                                CompletionScript.command("etcdutl"),
                                 DefragCommand.command(installation),
                                 HashKvCommand.command(installation),
                                 MigrateCommand.command(installation),

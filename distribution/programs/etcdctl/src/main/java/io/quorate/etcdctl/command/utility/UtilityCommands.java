@@ -83,17 +83,6 @@ public final class UtilityCommands {
     }
 
     public static Command completion() {
-        return Command.leaf(
-                        "completion [bash|zsh|fish|powershell]",
-                        "Generate completion script",
-                        invocation ->
-                                invocation
-                                        .terminal()
-                                        .print(
-                                                CompletionScript.of(
-                                                        invocation.arguments().getFirst(),
-                                                        "etcdctl")))
-                .withDescription(COMPLETION_DESCRIPTION)
-                .withChoices("bash", "zsh", "fish", "powershell");
+        return CompletionScript.command("etcdctl").withDescription(COMPLETION_DESCRIPTION);
     }
 }
