@@ -425,15 +425,8 @@ public final class GrpcClientConnection extends Channel {
 
     private void onWindowUpdate(int streamId, byte[] payload, int offset, int length)
             throws Http2ConnectionException {
-        if (length != 4) {
-            throw new Http2ConnectionException(
-                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed WINDOW_UPDATE");
-        }
-        int increment = Http2Frames.getInt(payload, offset) & 0x7fffffff;
+        int increment = Http2FrameValidator.windowIncrement(streamId, payload, offset, length);
         if (streamId == 0) {
-            if (increment == 0) {
-                throw protocolError("WINDOW_UPDATE of 0");
-            }
             writer.increaseConnectionWindow(increment);
             return;
         }

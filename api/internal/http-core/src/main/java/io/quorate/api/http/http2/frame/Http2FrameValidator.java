@@ -70,6 +70,26 @@ public final class Http2FrameValidator {
         }
     }
 
+    /**
+     * Returns the increment of a WINDOW_UPDATE frame (RFC 9113 §6.9). On a stream it may be 0,
+     * which the caller must treat as a stream error.
+     *
+     * @throws Http2ConnectionException if the length is wrong, or the increment for the connection
+     *     is 0
+     */
+    public static int windowIncrement(int streamId, byte[] payload, int offset, int length)
+            throws Http2ConnectionException {
+        if (length != 4) {
+            throw new Http2ConnectionException(
+                    Http2ErrorCode.FRAME_SIZE_ERROR, "malformed WINDOW_UPDATE");
+        }
+        int increment = Http2Frames.getInt(payload, offset) & 0x7fffffff;
+        if (streamId == 0 && increment == 0) {
+            throw protocolError("WINDOW_UPDATE of 0");
+        }
+        return increment;
+    }
+
     /** Creates a connection error of type PROTOCOL_ERROR. */
     public static Http2ConnectionException protocolError(String message) {
         return new Http2ConnectionException(Http2ErrorCode.PROTOCOL_ERROR, message);
