@@ -5,7 +5,6 @@ import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;
 
-import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
@@ -85,10 +84,8 @@ final class AuthWorkload {
         if (stopped) {
             return;
         }
-        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
-        if (!runningMachines.isEmpty()) {
-            NodeIncarnation incarnation =
-                    runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
+        NodeIncarnation incarnation = cluster.randomIncarnation();
+        if (incarnation != null) {
             cluster.scheduler()
                     .schedule(
                             0, incarnation, new ProposeCommand(this, incarnation, randomCommand()));

@@ -10,7 +10,6 @@ import io.quorate.engine.state.model.EtcdException;
 import org.jspecify.annotations.Nullable;
 
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -180,10 +179,8 @@ final class LeaseWorkload {
     }
 
     private @Nullable Node randomNode() {
-        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
-        return runningMachines.isEmpty()
-                ? null
-                : runningMachines.get(random.nextInt(runningMachines.size())).incarnation().node();
+        NodeIncarnation incarnation = cluster.randomIncarnation();
+        return incarnation == null ? null : incarnation.node();
     }
 
     private void onSuccess(CompletableFuture<?> response, Runnable action) {

@@ -119,7 +119,7 @@ public final class Nemesis {
     }
 
     private void inject(Fault fault) {
-        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
+        List<Machine> runningMachines = cluster.runningMachines();
         if (runningMachines.isEmpty()) {
             return;
         }

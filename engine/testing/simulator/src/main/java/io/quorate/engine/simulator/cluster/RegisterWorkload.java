@@ -123,13 +123,11 @@ final class RegisterWorkload {
         if (stopped) {
             return;
         }
-        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
-        if (runningMachines.isEmpty()) {
+        NodeIncarnation incarnation = cluster.randomIncarnation();
+        if (incarnation == null) {
             scheduleNext(client);
             return;
         }
-        NodeIncarnation incarnation =
-                runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
         String key = "k" + random.nextInt(cluster.settings().keys());
         PendingOperation call =
                 new PendingOperation(this, client, incarnation, key, randomInput(key));

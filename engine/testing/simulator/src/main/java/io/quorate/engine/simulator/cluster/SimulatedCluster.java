@@ -171,6 +171,17 @@ public final class SimulatedCluster {
         return machines;
     }
 
+    /** Returns those of the {@link #machines} that are up. */
+    List<Machine> runningMachines() {
+        return machines.stream().filter(Machine::isUp).toList();
+    }
+
+    /** Returns the process of a random running machine, or null if all are down. */
+    @Nullable NodeIncarnation randomIncarnation() {
+        List<Machine> running = runningMachines();
+        return running.isEmpty() ? null : running.get(random.nextInt(running.size())).incarnation();
+    }
+
     /** Returns the running leader with the highest term, or null if there is none. */
     @Nullable Machine leader() {
         Machine newestLeader = null;

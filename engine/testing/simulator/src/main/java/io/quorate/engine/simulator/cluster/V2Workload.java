@@ -10,7 +10,6 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreHash;
 
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -57,10 +56,8 @@ final class V2Workload {
         if (stopped) {
             return;
         }
-        List<Machine> runningMachines = cluster.machines().stream().filter(Machine::isUp).toList();
-        if (!runningMachines.isEmpty()) {
-            NodeIncarnation incarnation =
-                    runningMachines.get(random.nextInt(runningMachines.size())).incarnation();
+        NodeIncarnation incarnation = cluster.randomIncarnation();
+        if (incarnation != null) {
             cluster.scheduler()
                     .schedule(
                             0,
