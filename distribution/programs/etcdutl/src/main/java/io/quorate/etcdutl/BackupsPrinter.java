@@ -135,7 +135,7 @@ record BackupsPrinter(Terminal terminal, OutputFormat format) {
         println(json.endObject().toString());
     }
 
-    /** Prints a line for people, unless the output is for programs. */
+    /** Prints an informational line, unless the output is machine-readable. */
     void note(String line) {
         if (format != OutputFormat.JSON) println(line);
     }

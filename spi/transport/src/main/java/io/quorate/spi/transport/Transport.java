@@ -54,7 +54,7 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Streams a snapshot to a peer, concurrently with messages. Returns immediately; the body is
-     * written on a platform thread of the transport. On a virtual thread it would take turns with
+     * written on a platform thread of the transport. On a virtual thread it would compete with
      * every large client response, and a follower would catch up slowly under load.
      *
      * @param to the recipient's member ID

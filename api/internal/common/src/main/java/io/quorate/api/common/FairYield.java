@@ -12,14 +12,14 @@ import java.util.concurrent.locks.ReentrantLock;
  * keep yielding never let it run empty, so threads that were woken by I/O, a timer or a platform
  * thread wait until the computations end.
  *
- * <p>Here, the threads take turns to sleep briefly. At most one of them is queued at a time, so a
- * carrier finds its queue empty and scans the others.
+ * <p>Instead, a thread sleeps briefly while it holds a fair lock. At most one such thread is queued
+ * at a time, so a carrier finds its queue empty and scans the others.
  */
 public final class FairYield {
     /** Long enough for the carrier to begin its scan before the sleeping thread is queued again. */
     private static final long SLEEP_NANOS = 20_000;
 
-    private static final ReentrantLock TURN = new ReentrantLock(true);
+    private static final ReentrantLock SLEEP_LOCK = new ReentrantLock(true);
 
     private static final long TIME_SLICE_NANOS = 2_000_000;
 
@@ -44,11 +44,11 @@ public final class FairYield {
         if (!Thread.currentThread().isVirtual()) {
             return;
         }
-        TURN.lock();
+        SLEEP_LOCK.lock();
         try {
             LockSupport.parkNanos(SLEEP_NANOS);
         } finally {
-            TURN.unlock();
+            SLEEP_LOCK.unlock();
         }
     }
 }

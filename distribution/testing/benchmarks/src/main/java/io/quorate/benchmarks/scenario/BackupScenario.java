@@ -70,7 +70,7 @@ final class BackupScenario implements BenchmarkRunner.Scenario {
             }
         }
 
-        /** Returns the puts per second, and measures a disaster afterwards. */
+        /** Returns the puts per second, and then measures data loss and restore. */
         double measureWithBackup() throws IOException {
             Path directory = Files.createTempDirectory(options.directory(), "backup-");
             Path store = directory.resolve("store").toAbsolutePath();
