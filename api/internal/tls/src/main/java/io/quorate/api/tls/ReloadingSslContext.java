@@ -44,6 +44,8 @@ final class ReloadingSslContext extends SSLContext {
         private final String rejectionMessage;
         private final Duration handshakeTimeout;
         private final SSLContext defaultContext;
+        private final HandshakeExecutor handshakes =
+                new HandshakeExecutor(Runtime.getRuntime().availableProcessors());
 
         Spi(
                 TlsContexts contexts,
@@ -70,7 +72,12 @@ final class ReloadingSslContext extends SSLContext {
                                 ? context.createSSLEngine()
                                 : context.createSSLEngine(host, port);
                 engine.setUseClientMode(false);
-                return new ServerSslEngine(engine, contexts, rejectionMessage, handshakeTimeout);
+                return new ServerSslEngine(
+                        engine,
+                        contexts,
+                        rejectionMessage,
+                        handshakeTimeout,
+                        handshakes.newConnection());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

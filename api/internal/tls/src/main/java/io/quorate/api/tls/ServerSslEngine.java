@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +41,7 @@ final class ServerSslEngine extends SSLEngine {
     private final TlsContexts contexts;
     private final String rejectionMessage;
     private final Duration handshakeTimeout;
+    private final Executor handshakeSteps;
     private volatile boolean established;
     // The SNI name from the ClientHello, used only for logging.
     private volatile String serverName = "";
@@ -53,17 +55,20 @@ final class ServerSslEngine extends SSLEngine {
      *
      * @param rejectionMessage the log message for a failed handshake
      * @param handshakeTimeout the handshake timeout
+     * @param handshakeSteps runs a delegated task and waits for it; see {@link HandshakeExecutor}
      */
     ServerSslEngine(
             SSLEngine delegate,
             TlsContexts contexts,
             String rejectionMessage,
-            Duration handshakeTimeout) {
+            Duration handshakeTimeout,
+            Executor handshakeSteps) {
         super(delegate.getPeerHost(), delegate.getPeerPort());
         this.delegate = delegate;
         this.contexts = contexts;
         this.rejectionMessage = rejectionMessage;
         this.handshakeTimeout = handshakeTimeout;
+        this.handshakeSteps = handshakeSteps;
         setSSLParameters(delegate.getSSLParameters());
     }
 
@@ -173,12 +178,13 @@ final class ServerSslEngine extends SSLEngine {
         return timer;
     }
 
-    // ---- Plain delegation
-
     @Override
-    public Runnable getDelegatedTask() {
-        return delegate.getDelegatedTask();
+    public @Nullable Runnable getDelegatedTask() {
+        Runnable task = delegate.getDelegatedTask();
+        return task == null ? null : () -> handshakeSteps.execute(task);
     }
+
+    // ---- Plain delegation
 
     @Override
     public void closeInbound() throws SSLException {
