@@ -13,6 +13,7 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
 import io.quorate.benchmarks.client.DiscardingCall;
 import io.quorate.benchmarks.client.GrpcConnections;
 import io.quorate.benchmarks.client.Rpcs;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -80,6 +82,9 @@ final class OverloadScenario {
 
     /** The revision that the next compaction uses, and from which unsynced watchers start. */
     private volatile long oldRevision = 1;
+
+    /** The revision of the last write to the prefix that is watched and deleted. */
+    private volatile long lastWrittenRevision;
 
     private final AtomicLong slowestRenewalNanos = new AtomicLong();
     private final AtomicLong peakBytesInUse = new AtomicLong();
@@ -242,7 +247,9 @@ final class OverloadScenario {
     private void writeAndDelete() throws IOException {
         for (long group = 0; group * DELETED.keysPerTxn() < DELETED.keys(); ) {
             try {
-                Rpcs.call(connections.channelFor(1), Rpcs.TXN, DELETED.writeRequest(group));
+                byte[] response =
+                        Rpcs.call(connections.channelFor(1), Rpcs.TXN, DELETED.writeRequest(group));
+                lastWrittenRevision = TxnResponse.parseFrom(response).getHeader().getRevision();
                 group++;
             } catch (StatusRuntimeException e) {
                 if (!isRunning()) throw e;
@@ -269,11 +276,17 @@ final class OverloadScenario {
 
     /** Starts a watch in the past, reads its first events, and then stalls. */
     private void watchFromOldRevision() throws IOException {
+        long startRevision = oldRevision;
         try (var watch =
                 new DiscardingCall(
-                        port, Rpcs.WATCH, DELETED.watchRequest(oldRevision), TIMEOUT_MILLIS)) {
+                        port, Rpcs.WATCH, DELETED.watchRequest(startRevision), TIMEOUT_MILLIS)) {
             watch.skipMessage();
-            watch.skipMessage();
+            try {
+                watch.skipMessage();
+            } catch (SocketTimeoutException e) {
+                // No event is due while the writer reads its response, or after it has finished.
+                if (lastWrittenRevision >= startRevision) throw e;
+            }
             pause(10_000);
         }
     }

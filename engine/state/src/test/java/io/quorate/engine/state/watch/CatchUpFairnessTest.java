@@ -1,0 +1,73 @@
+package io.quorate.engine.state.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.StateOptions;
+import io.quorate.spi.storage.ForwardingStateStore;
+import io.quorate.spi.storage.ReadView;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+
+class CatchUpFairnessTest {
+    private static final List<String> STREAMS = List.of("a", "b", "c");
+    private static final int OBSERVED_READS = 3 * STREAMS.size();
+
+    private final List<String> readers = new CopyOnWriteArrayList<>();
+    private volatile Semaphore permits;
+
+    /** Each stream scans five batches without a match, and the budget allows one at a time. */
+    @Test
+    @Timeout(60)
+    void streamsTakeTurnsInArrivalOrder() throws Exception {
+        try (var fixture = new StateMachineFixture()) {
+            for (int i = 0; i < 100; i++) fixture.put("other", "v".repeat(100_000));
+            fixture.put("k", "1");
+            fixture.commit();
+            fixture.state.close();
+            var store =
+                    new ForwardingStateStore(fixture.store) {
+                        @Override
+                        public ReadView view() {
+                            if (permits != null) recordRead();
+                            return super.view();
+                        }
+                    };
+            var options = new StateOptions(0, 0, MemoryBudget.ofHeap(25_000_000));
+            fixture.state = StateMachine.open(store, options, Runnable::run);
+            permits = fixture.state.watches().memory.batchReads;
+            assertEquals(1, permits.drainPermits());
+
+            List<FutureTask<String>> results = new ArrayList<>();
+            for (String name : STREAMS) {
+                var client = new WatchClient(fixture.state);
+                client.watch("k", 1);
+                results.add(new FutureTask<>(client::drainAsText));
+                Thread.ofPlatform().daemon().name(name).start(results.getLast());
+                while (permits.getQueueLength() < results.size()) Thread.yield();
+            }
+            permits.release();
+
+            for (FutureTask<String> result : results) {
+                assertEquals("created 0 @102 | 0 @102: new k=1 102", result.get());
+            }
+            assertEquals("abcabcabc", String.join("", readers));
+        }
+    }
+
+    /** Keeps the permit until the other streams wait for it. */
+    private void recordRead() {
+        if (readers.size() == OBSERVED_READS) return;
+        readers.add(Thread.currentThread().getName());
+        while (permits.getQueueLength() < STREAMS.size() - 1) Thread.yield();
+    }
+}
