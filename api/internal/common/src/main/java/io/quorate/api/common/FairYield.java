@@ -23,17 +23,39 @@ public final class FairYield {
 
     private static final long TIME_SLICE_NANOS = 2_000_000;
 
+    private static final long RESPONSE_SLICE_NANOS = 5_000_000;
+    private static final long RESPONSE_SLICE_BYTES = 1 << 20;
+
     private long sliceStartNanos = System.nanoTime();
+    private long sliceBytes;
 
     /** Starts the first time slice of a computation. */
     public FairYield() {}
 
     /** Calls {@link #yieldCarrier} if the computation has run for 2 ms. Cheap enough for loops. */
     public void yieldIfDue() {
-        if (System.nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {
-            yieldCarrier();
-            sliceStartNanos = System.nanoTime();
+        if (System.nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) endSlice();
+    }
+
+    /**
+     * Records the progress of a response, and calls {@link #yieldCarrier} after 1 MiB or 5 ms. A
+     * fast client may never make the sender block. Bytes alone do not bound a slice: their cost
+     * varies widely with the backend, encryption and JIT compilation.
+     *
+     * @param bytes the bytes produced since the previous call; 0 to check only the time
+     */
+    public void onResponseProgress(int bytes) {
+        sliceBytes += bytes;
+        if (sliceBytes >= RESPONSE_SLICE_BYTES
+                || System.nanoTime() - sliceStartNanos >= RESPONSE_SLICE_NANOS) {
+            endSlice();
         }
+    }
+
+    private void endSlice() {
+        yieldCarrier();
+        sliceStartNanos = System.nanoTime();
+        sliceBytes = 0;
     }
 
     /**

@@ -156,9 +156,20 @@ public final class RangeScan {
      * @param afterKey the key after which to resume, or null to start at the beginning
      */
     void scan(byte @Nullable [] afterKey, Visitor visitor) {
+        scan(afterKey, 0, visitor);
+    }
+
+    /**
+     * Like {@link #scan(byte[], Visitor)}.
+     *
+     * @param reservedKeyBytes the length of a key that the caller has memory for. The scan retains
+     *     its last key while it yields
+     */
+    void scan(byte @Nullable [] afterKey, int reservedKeyBytes, Visitor visitor) {
+        int maxRetainedBytes = Math.max(SMALL_KEY_BYTES, reservedKeyBytes);
         Slices slices = new Slices(afterKey, visitor);
         while (reader.read(slices::next)) {
-            if (requireNonNull(slices.lastKey).length <= SMALL_KEY_BYTES) FairYield.yieldCarrier();
+            if (requireNonNull(slices.lastKey).length <= maxRetainedBytes) FairYield.yieldCarrier();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.mvcc;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyValueCodec;
@@ -28,6 +29,9 @@ final class RangeSorter {
     /** The reference value, and a record and a value for each side of a comparison. */
     private static final int VALUES_IN_USE = 5;
 
+    /** A pass that may read more bytes of values than this first yields its carrier. */
+    private static final long YIELD_BYTES = 64 << 10;
+
     private final RangeScan scan;
     private final long bufferBytes;
     private final int infixBytes;
@@ -53,8 +57,12 @@ final class RangeSorter {
      * @param after the last item of the previous pass, or null for the first pass
      */
     Deque<Item> select(@Nullable Item after) {
+        // Otherwise, new requests would wait for the first slices of all concurrent sorts.
+        if (scan.sortsByValue() && (long) scan.matches() * scan.maxRecordBytes() > YIELD_BYTES) {
+            FairYield.yieldCarrier();
+        }
         Pass pass = new Pass(after);
-        scan.scan(null, pass);
+        scan.scan(null, scan.maxKeyBytes(), pass);
         Deque<Item> items = new ArrayDeque<>(pass.heap.size());
         while (!pass.heap.isEmpty()) items.addFirst(pass.heap.remove());
         return items;

@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.response;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.api.proto.DeleteRangeResponse;
 import io.quorate.api.proto.PutResponse;
 import io.quorate.api.proto.RangeResponse;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The counterpart of {@link Responses} for results with deferred ranges. It measures the ranges in
  * the key index, because protobuf puts the length of a message before its content.
  */
-record ResponseEncoder(PinnedReader reader, RangeBuffers buffers) {
+record ResponseEncoder(PinnedReader reader, RangeBuffers buffers, FairYield fairYield) {
     /** Encodes a range. Without a header, {@code more} and {@code count} are omitted too. */
     Encoding range(RangeResult result, @Nullable ResponseHeader header) {
         RangeScan scan = scan(result.deferred());
@@ -91,6 +92,8 @@ record ResponseEncoder(PinnedReader reader, RangeBuffers buffers) {
     }
 
     RangeScan scan(@Nullable DeferredRange range) {
+        // A transaction may have many ranges that are each too short to yield.
+        fairYield.onResponseProgress(0);
         return RangeScan.of(reader, requireNonNull(range));
     }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
 import io.grpc.Status;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.LeaseLeasesResponse;
 import io.quorate.api.proto.LeaseStatus;
@@ -201,7 +202,7 @@ public final class ResponseStreamer {
             Function<ResponseEncoder, Encoding> encode) {
         PinnedReader reader = state.openReader(pinnedRevision, isCanceled);
         try {
-            Encoding encoding = encode.apply(new ResponseEncoder(reader, buffers));
+            Encoding encoding = encode.apply(new ResponseEncoder(reader, buffers, new FairYield()));
             return new StreamedResponse(headerRevision, encoding, buffers, reader::close);
         } catch (RuntimeException e) {
             reader.close();

@@ -28,14 +28,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * memory, and throws {@link io.grpc.StatusRuntimeException} if it fails.
  */
 public final class StreamedResponse extends InputStream implements KnownLength {
-    private static final int YIELD_BYTES = 1 << 20;
-
     private final long revision;
     private final int size;
     private final Iterator<Encoding.Part> parts;
     private final RangeBuffers buffers;
     private final Runnable onClose;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final FairYield fairYield = new FairYield();
 
     private int remaining;
     private Encoding.Part part = new Encoding.Literal(ByteString.EMPTY);
@@ -105,11 +104,8 @@ public final class StreamedResponse extends InputStream implements KnownLength {
         } catch (RuntimeException failure) {
             throw GrpcStatuses.status(unlessRevisionLost(failure)).asRuntimeException();
         }
-        // A fast client may never make this thread block.
-        if ((remaining - count) / YIELD_BYTES != remaining / YIELD_BYTES) {
-            FairYield.yieldCarrier();
-        }
         remaining -= count;
+        if (remaining > 0) fairYield.onResponseProgress(count);
         return count;
     }
 

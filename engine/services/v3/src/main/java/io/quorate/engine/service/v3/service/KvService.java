@@ -50,6 +50,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     private final Responses responses;
     private final ResponseStreamer streamer;
     private final ReadMetrics readMetrics;
+    private final ScanExecutor scans = new ScanExecutor(Runtime.getRuntime().availableProcessors());
 
     public KvService(
             Node node,
@@ -87,11 +88,10 @@ public final class KvService extends KVGrpc.KVImplBase {
 
     private RangeResult range(RangeQuery query, boolean serializable, BooleanSupplier isCancelled) {
         awaitReadable(serializable);
+        Supplier<RangeResult> lookup = () -> node.state().range(query, INLINE_BYTES, isCancelled);
         return authorizedRead(
                 caller -> authenticator.authState().requireRead(caller, query),
-                () ->
-                        readMetrics.timeLookup(
-                                () -> node.state().range(query, INLINE_BYTES, isCancelled)));
+                () -> readMetrics.timeLookup(() -> scans.read(query, isCancelled, lookup)));
     }
 
     @Override
@@ -166,19 +166,20 @@ public final class KvService extends KVGrpc.KVImplBase {
             return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));
         }
         awaitReadable(Requests.isSerializable(request));
+        BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
         return StateMachine.retryIfPinLost(
-                () -> readOnlyTxn(txn),
+                () -> readOnlyTxn(txn, isCancelled),
                 result ->
                         result.deferredRevision() == DeferredRange.NONE
                                 ? responses.txn(result)
-                                : streamer.readOnlyTxn(
-                                        result, UnaryCalls.cancellationCheck(observer)));
+                                : streamer.readOnlyTxn(result, isCancelled));
     }
 
-    private Result.Txn readOnlyTxn(Command.Txn txn) {
+    private Result.Txn readOnlyTxn(Command.Txn txn, BooleanSupplier isCancelled) {
+        Supplier<Result.Txn> read = () -> node.state().txn(txn, INLINE_BYTES);
         return authorizedRead(
                 caller -> node.state().requirePermission(caller, txn),
-                () -> readMetrics.timeReadOnlyTxn(() -> node.state().txn(txn, INLINE_BYTES)));
+                () -> readMetrics.timeReadOnlyTxn(() -> scans.read(txn, isCancelled, read)));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
@@ -51,9 +52,11 @@ final class RangeStreamSender implements Runnable {
     /** Sends chunks while the client is ready. */
     @Override
     public void run() {
+        var fairYield = new FairYield();
         try {
             while (chunks != null && observer.isReady() && !observer.isCancelled()) {
                 sendChunk(chunks.next());
+                fairYield.onResponseProgress(0);
             }
         } catch (RuntimeException failure) {
             chunks = null;

@@ -27,7 +27,6 @@ import java.util.Objects;
 final class StreamedWatchResponse extends InputStream implements EncodedWatchResponse, KnownLength {
     private static final int FRAGMENT_FIELD_BYTES = 2;
     private static final int ENCODER_BUFFER_BYTES = 256;
-    private static final int YIELD_BYTES = 1 << 20;
 
     /** Leaves room for the prefix of a gRPC message. */
     private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 16;
@@ -39,15 +38,18 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
 
     private final EventCursor events;
     private final WatchResponse head;
+    private final FairYield fairYield;
     private int remainingBytes;
     private boolean headRead;
 
     /** The number of bytes of the head, or of the current event, that have been read. */
     private int partOffset;
 
-    private StreamedWatchResponse(WatchResponse head, EventCursor events, long eventBytes) {
+    private StreamedWatchResponse(
+            WatchResponse head, EventCursor events, long eventBytes, FairYield fairYield) {
         this.head = head;
         this.events = events;
+        this.fairYield = fairYield;
         this.remainingBytes = Math.toIntExact(head.getSerializedSize() + eventBytes);
     }
 
@@ -57,9 +59,11 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
      * @param head all fields except {@code fragment} and {@code events}
      * @param maxBytes the exclusive size limit of a fragment, which a single event may exceed;
      *     {@link Long#MAX_VALUE} if the client does not accept fragments
+     * @param fairYield the time slice of the sending thread
      * @throws io.grpc.StatusRuntimeException if the events are compacted or exceed 2 GiB
      */
-    static StreamedWatchResponse next(WatchResponse head, EventCursor events, long maxBytes) {
+    static StreamedWatchResponse next(
+            WatchResponse head, EventCursor events, long maxBytes, FairYield fairYield) {
         long overhead = head.getSerializedSize() + FRAGMENT_FIELD_BYTES;
         long eventBytes = 0;
         boolean fragment = false;
@@ -69,9 +73,7 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
             if (fragment) {
                 break;
             }
-            if ((eventBytes + size) / YIELD_BYTES != eventBytes / YIELD_BYTES) {
-                FairYield.yieldCarrier();
-            }
+            fairYield.onResponseProgress(0);
             eventBytes += size;
             if (overhead + eventBytes > MAX_MESSAGE_BYTES) {
                 throw Status.RESOURCE_EXHAUSTED
@@ -83,7 +85,7 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
         }
         events.reset();
         return new StreamedWatchResponse(
-                head.toBuilder().setFragment(fragment).build(), events, eventBytes);
+                head.toBuilder().setFragment(fragment).build(), events, eventBytes, fairYield);
     }
 
     /** Returns the encoded size of the current event, or 0 after the last one. */
@@ -148,10 +150,7 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
         }
         out.flush();
         partOffset = (int) end;
-        // A fast client may never make this thread block.
-        if ((remainingBytes - count) / YIELD_BYTES != remainingBytes / YIELD_BYTES) {
-            FairYield.yieldCarrier();
-        }
+        fairYield.onResponseProgress(count);
         remainingBytes -= count;
         return count;
     }

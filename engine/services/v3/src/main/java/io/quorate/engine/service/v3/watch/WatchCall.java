@@ -5,6 +5,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 import io.quorate.api.http.http2.SendBatch;
@@ -228,12 +229,15 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                 progressDue = false;
                 requestProgressForIdleWatches();
             }
+            // One revision can cause any number of messages, so they share their time slices.
+            var fairYield = new FairYield();
             while (closeStatus == null && call.isReady()) {
                 WatchMessage message = stream.next();
                 if (message == null) {
                     return;
                 }
-                send(message);
+                send(message, fairYield);
+                fairYield.onResponseProgress(0);
             }
         } catch (RuntimeException failure) {
             requestClose(GrpcStatuses.status(failure));
@@ -253,7 +257,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         call.close(closeStatus, new Metadata());
     }
 
-    private void send(WatchMessage message) {
+    private void send(WatchMessage message, FairYield fairYield) {
         if (trace != null) trace.onWatchMessage(message);
         long startNanos = System.nanoTime();
         switch (message) {
@@ -297,7 +301,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             case WatchMessage.Progress(var id, var revision) ->
                     sendControl(revision, WatchResponse.newBuilder().setWatchId(id), startNanos);
             case WatchMessage.Events events -> sendEvents(events, startNanos);
-            case WatchMessage.LargeEvents events -> sendEvents(events, startNanos);
+            case WatchMessage.LargeEvents events -> sendEvents(events, fairYield, startNanos);
             case WatchMessage.Closed closed -> requestClose(GrpcStatuses.status(EtcdError.STOPPED));
         }
     }
@@ -314,13 +318,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         onEventsSent(message.watchId(), message.events().size(), startNanos);
     }
 
-    private void sendEvents(WatchMessage.LargeEvents message, long startNanos) {
+    private void sendEvents(
+            WatchMessage.LargeEvents message, FairYield fairYield, long startNanos) {
         WatchResponse head = head(message.watchId(), message.revision());
         long maxBytes = message.query().fragment() ? service.maxFragmentBytes : Long.MAX_VALUE;
         try (EventCursor events = message.events()) {
             StreamedWatchResponse response;
             do {
-                response = StreamedWatchResponse.next(head, events, maxBytes);
+                response = StreamedWatchResponse.next(head, events, maxBytes, fairYield);
                 sendResponse(response);
                 if (response.available() > 0) {
                     // The call was closed or reset. No later message may follow the lost events.

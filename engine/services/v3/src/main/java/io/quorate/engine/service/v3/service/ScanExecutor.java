@@ -1,0 +1,82 @@
+package io.quorate.engine.service.v3.service;
+
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.RangeQuery;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Runs the reads whose cost is not bounded by the size of their result on platform threads.
+ * Thread-safe.
+ *
+ * <p>Virtual threads are not preempted, so a few such reads would stop all other requests,
+ * including lease renewals. They cannot yield instead: each holds an index root and a view of the
+ * store, so only a few may run at a time. The others wait in FIFO order, charged to the memory for
+ * requests. Idle threads exit, so the executor needs no shutdown.
+ */
+final class ScanExecutor {
+    private final ThreadPoolExecutor threads;
+
+    ScanExecutor(int threadCount) {
+        threads =
+                new ThreadPoolExecutor(
+                        threadCount,
+                        threadCount,
+                        1,
+                        TimeUnit.SECONDS,
+                        new LinkedBlockingQueue<>(),
+                        Thread.ofPlatform().daemon().name("kv-scan-", 0).factory());
+        threads.allowCoreThreadTimeOut(true);
+    }
+
+    /** Runs a range on the calling thread or, if it may be a long scan, waits for it. */
+    <T> T read(RangeQuery query, BooleanSupplier isCancelled, Supplier<T> read) {
+        return filtersKeys(query) ? await(isCancelled, read) : read.get();
+    }
+
+    /** The same for a read-only transaction. */
+    <T> T read(Command.Txn txn, BooleanSupplier isCancelled, Supplier<T> read) {
+        return mayScan(txn) ? await(isCancelled, read) : read.get();
+    }
+
+    /** A sorted range is deferred before any key is visited, and is then scanned in slices. */
+    private static boolean filtersKeys(RangeQuery query) {
+        return query.rangeEnd().length > 0 && query.hasRevisionFilters() && !query.needsSort();
+    }
+
+    private static boolean mayScan(Command.Txn txn) {
+        return txn.compares().stream().anyMatch(ScanExecutor::mayScan)
+                || txn.success().stream().anyMatch(ScanExecutor::mayScan)
+                || txn.failure().stream().anyMatch(ScanExecutor::mayScan);
+    }
+
+    private static boolean mayScan(Command.Compare compare) {
+        return compare.rangeEnd().length > 0 || compare.target() == Command.Target.VALUE;
+    }
+
+    /** Each range at a past revision counts the keys that have changed since. */
+    private static boolean mayScan(Command.Op op) {
+        return op instanceof Command.RangeOp(var query)
+                && (filtersKeys(query) || (query.rangeEnd().length > 0 && query.revision() > 0));
+    }
+
+    private <T> T await(BooleanSupplier isCancelled, Supplier<T> read) {
+        Supplier<T> unlessCancelled =
+                () -> {
+                    if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
+                    return read.get();
+                };
+        try {
+            return CompletableFuture.supplyAsync(unlessCancelled, threads).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+}
