@@ -37,6 +37,9 @@ final class RequestStreamReader<ReqT> {
     private long reservedBytes = FREE_BYTES;
     private long parsedBytes;
 
+    /** The size of the only request of a server-streaming call, which the service keeps. */
+    private long retainedBytes;
+
     RequestStreamReader(
             GatewayMethod<ReqT, ?> method, HttpResponseWriter response, Sink<ReqT> sink) {
         this.method = method;
@@ -83,6 +86,7 @@ final class RequestStreamReader<ReqT> {
         while (sink.acceptsRequests() && scanner.next()) {
             ReqT message = method.parseRequest(scanner, this::reserveParsed);
             sink.enqueue(message, parsedBytes);
+            if (method.type().clientSendsOneMessage()) retainRequest();
             parsed = true;
         }
         if (!sink.acceptsRequests()) {
@@ -92,13 +96,19 @@ final class RequestStreamReader<ReqT> {
         }
     }
 
+    private void retainRequest() throws StatusException {
+        retainedBytes = parsedBytes;
+        discard();
+        if (!response.retainRequestBytes()) throw GatewayMethod.OVERLOADED.asException();
+    }
+
     private boolean reserveParsed(long bytes) {
         parsedBytes = bytes;
         return bytes <= reservedBytes || reserve(bytes);
     }
 
     private void shrink() {
-        long neededBytes = Math.max(FREE_BYTES, bytesFor(scanner.bufferedBytes()));
+        long neededBytes = Math.max(FREE_BYTES, retainedBytes + bytesFor(scanner.bufferedBytes()));
         if (neededBytes < reservedBytes) {
             scanner.trim();
             reserve(neededBytes);

@@ -58,6 +58,9 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private final Executor executor;
     private final Context.CancellableContext context;
 
+    /** Runs after the last callback, because the service may hold a request until then. */
+    private final Runnable releaseRequestMemory;
+
     /** Confined to the thread that delivers the request body. */
     private final RequestStreamReader<ReqT> reader;
 
@@ -101,6 +104,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         this.responseWriter = responseWriter;
         this.context = context;
         this.executor = executor;
+        this.releaseRequestMemory = responseWriter.keepRequestMemory(() -> {});
         this.reader = new RequestStreamReader<>(gatewayMethod, responseWriter, this);
     }
 
@@ -182,7 +186,8 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     private synchronized void awaitQueueSpace() {
-        while (pendingBytes > RequestStreamReader.FREE_BYTES && !isTerminated()) {
+        // The service may still hold a request after the call has been cancelled.
+        while (pendingBytes > RequestStreamReader.FREE_BYTES && !finalEventDelivered) {
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -246,6 +251,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             } catch (RuntimeException | Error failure) {
                 closeAfterException(HandlerErrors.toStatus(gatewayMethod, failure));
             }
+            if (event == Event.COMPLETE || event == Event.CANCEL) releaseRequestMemory.run();
         }
     }
 
@@ -258,6 +264,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             case COMPLETE, CANCEL -> {
                 finalEventDelivered = true;
                 pendingRequests.clear();
+                notifyAll();
             }
             case MESSAGE -> demand--;
             case IDLE -> callbacksRunning = false;

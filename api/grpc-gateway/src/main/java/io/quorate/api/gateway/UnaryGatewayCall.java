@@ -84,7 +84,8 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
             cancel(GatewayMethod.OVERLOADED);
             return;
         }
-        executor.execute(context.wrap(() -> invokeService(message)));
+        executor.execute(
+                responseWriter.keepRequestMemory(context.wrap(() -> invokeService(message))));
     }
 
     private ReqT parseRequest() throws JsonException, StatusException {

@@ -173,6 +173,11 @@ final class WebSocketCall implements HttpRequestListener, WebSocketFrameReader.L
         }
 
         @Override
+        public Runnable keepRequestMemory(Runnable task) {
+            return socketWriter.keepRequestMemory(task);
+        }
+
+        @Override
         public void resetStream() {
             socketWriter.resetStream();
         }

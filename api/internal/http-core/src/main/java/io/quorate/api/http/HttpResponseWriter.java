@@ -37,6 +37,17 @@ public interface HttpResponseWriter {
     }
 
     /**
+     * Wraps a task that uses the request on another thread, so that the request's memory stays
+     * charged until the task ends. Otherwise, a client could exceed the memory budget by
+     * disconnecting while such tasks wait. Never blocks.
+     *
+     * @return a task that must be run exactly once
+     */
+    default Runnable keepRequestMemory(Runnable task) {
+        return task;
+    }
+
+    /**
      * Sends a complete response. It does not wait for memory, but resets the stream if there is
      * none, so a large body should be streamed instead.
      */

@@ -213,7 +213,24 @@ public final class RequestMemory {
         if (isWaiting()) dropReservation();
     }
 
-    /** Drops one of the two references. The second call releases all memory. */
+    /**
+     * Adds a reference, unless the memory has been released.
+     *
+     * @return a task that runs the given one and then drops the reference
+     */
+    public synchronized Runnable keepDuring(Runnable task) {
+        if (references <= 0) return task;
+        references++;
+        return () -> {
+            try {
+                task.run();
+            } finally {
+                release();
+            }
+        };
+    }
+
+    /** Drops a reference. The last call releases all memory. */
     public synchronized void release() {
         if (--references != 0) return;
         cancelled = true;

@@ -65,7 +65,7 @@ final class QueryCall implements HttpRequestListener {
 
     @Override
     public void onRequestEnd() {
-        Thread.ofVirtual().name("console").start(this::respond);
+        Thread.ofVirtual().name("console").start(responseWriter.keepRequestMemory(this::respond));
     }
 
     private void respond() {
@@ -77,7 +77,12 @@ final class QueryCall implements HttpRequestListener {
             if (body.isOverloaded()) throw ConsoleException.of(EtcdError.OVERLOADED);
             QueryArguments arguments =
                     QueryArguments.parse(new String(body.take(), StandardCharsets.UTF_8));
-            send(dispatcher.dispatch(handler, request, arguments, () -> cancelled, this::reserve));
+            byte[] json =
+                    dispatcher.dispatch(
+                            handler, request, arguments, () -> cancelled, this::reserve);
+            // A slow client keeps the response in memory, whether or not the query charged it.
+            if (json.length > usedBytes) reserve(json.length - usedBytes);
+            send(json);
         } catch (ConsoleException consoleError) {
             consoleError.sendTo(responseWriter);
         } catch (RuntimeException e) {

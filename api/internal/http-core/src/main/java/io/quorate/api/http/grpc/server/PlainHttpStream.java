@@ -181,6 +181,11 @@ final class PlainHttpStream
         return memory.retain();
     }
 
+    @Override
+    public Runnable keepRequestMemory(Runnable task) {
+        return memory.keepDuring(task);
+    }
+
     /** Drops the handler's reference once the stream has ended and no callback is running. */
     private void releaseMemoryIfDone() {
         if (terminated && !callbacksRunning && !memoryReleased) {

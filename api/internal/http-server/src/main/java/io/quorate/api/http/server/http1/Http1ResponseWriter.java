@@ -124,6 +124,11 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     }
 
     @Override
+    public Runnable keepRequestMemory(Runnable task) {
+        return requestMemory.keepDuring(task);
+    }
+
+    @Override
     public synchronized void addHeaders(HeaderFields fields) {
         byte[] combinedHeaders =
                 Arrays.copyOf(extraHeaders, extraHeaders.length + fields.encodeHttp1().length);

@@ -205,7 +205,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 new LeaderObserver(
                         LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())),
                         (ServerCallStreamObserver<LeaderResponse>) observer);
-        Thread.ofVirtual().name("observe").start(Context.current().wrap(leaderObserver));
+        leaderObserver.thread.start();
     }
 
     /**
@@ -221,12 +221,28 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         private final byte[] prefix;
         private final ServerCallStreamObserver<LeaderResponse> observer;
         private final CancellableWait wakeup = new CancellableWait();
+        private final Thread thread =
+                Thread.ofVirtual().name("observe").unstarted(Context.current().wrap(this));
 
         LeaderObserver(byte[] prefix, ServerCallStreamObserver<LeaderResponse> observer) {
             this.prefix = prefix;
             this.observer = observer;
-            observer.setOnCancelHandler(wakeup::signal);
+            observer.setOnCancelHandler(this::awaitEnd);
             observer.setOnReadyHandler(wakeup::signal);
+        }
+
+        /**
+         * Waits for the thread, which may be blocked on a login or a read index. The request stays
+         * charged to the memory budget only until this callback returns.
+         */
+        private void awaitEnd() {
+            wakeup.signal();
+            if (Thread.currentThread().equals(thread)) return;
+            try {
+                thread.join();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
         }
 
         @Override
