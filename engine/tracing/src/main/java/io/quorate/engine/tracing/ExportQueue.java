@@ -14,6 +14,7 @@ import io.quorate.api.metrics.Counter;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Limits the SDK's batch processor by bytes instead of by the number of spans. A span is charged
@@ -34,6 +35,11 @@ final class ExportQueue implements SpanProcessor {
     private final Counter exported;
     private final Counter dropped;
     private final BatchSpanProcessor batcher;
+
+    /** The spans that are queued or being exported, and those that failed during shutdown. */
+    private final AtomicLong unexported = new AtomicLong();
+
+    private volatile boolean shuttingDown;
 
     /**
      * Creates the queue, and starts the thread that exports.
@@ -83,8 +89,12 @@ final class ExportQueue implements SpanProcessor {
 
     @Override
     public void onEnd(ReadableSpan span) {
-        if (pool.tryAcquire(heapBytes(span.toSpanData()))) batcher.onEnd(span);
-        else dropped.increment();
+        if (pool.tryAcquire(heapBytes(span.toSpanData()))) {
+            unexported.incrementAndGet();
+            batcher.onEnd(span);
+        } else {
+            dropped.increment();
+        }
     }
 
     @Override
@@ -99,7 +109,13 @@ final class ExportQueue implements SpanProcessor {
 
     @Override
     public CompletableResultCode shutdown() {
+        shuttingDown = true;
         return batcher.shutdown();
+    }
+
+    /** Returns how many of the spans that were queued at shutdown have not been exported. */
+    long unexportedSpans() {
+        return unexported.get();
     }
 
     private final class ReleasingExporter implements SpanExporter {
@@ -125,6 +141,7 @@ final class ExportQueue implements SpanProcessor {
 
         private void finish(long bytes, int count, boolean succeeded) {
             pool.release(bytes);
+            if (succeeded || !shuttingDown) unexported.addAndGet(-count);
             (succeeded ? exported : dropped).add(count);
         }
 

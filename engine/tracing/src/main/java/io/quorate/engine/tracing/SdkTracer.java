@@ -17,6 +17,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.SpanLimits;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
@@ -35,6 +36,8 @@ import java.util.List;
  * long-lived calls, and half for the {@link ExportQueue}.
  */
 final class SdkTracer implements Tracer {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.tracing");
+
     /** The length that W3C Trace Context asks vendors to propagate. A longer state is ignored. */
     static final int MAX_TRACESTATE_CHARS = 512;
 
@@ -53,6 +56,8 @@ final class SdkTracer implements Tracer {
 
     private static final HeaderGetter HEADER_GETTER = new HeaderGetter();
 
+    private final String address;
+    private final ExportQueue queue;
     private final SdkTracerProvider provider;
     private final Runnable abortExports;
     private final MemoryPool unaryCalls;
@@ -73,6 +78,7 @@ final class SdkTracer implements Tracer {
             Runnable abortExports,
             long memoryBytes,
             MetricRegistry metrics) {
+        this.address = config.address();
         this.abortExports = abortExports;
         long bytes = Math.min(memoryBytes, MAX_MEMORY_BYTES);
         this.unaryCalls = new MemoryPool("tracing", bytes / 4);
@@ -85,6 +91,7 @@ final class SdkTracer implements Tracer {
                 metrics.counter(
                         "quorate_tracing_spans_dropped_total",
                         "The total number of sampled spans lost for lack of memory or in a failed export.");
+        this.queue = new ExportQueue(exporter, bytes / 2, exported, dropped);
         double ratio = (double) config.samplesPerMillion() / TracingConfig.MAX_SAMPLES_PER_MILLION;
         this.provider =
                 SdkTracerProvider.builder()
@@ -92,7 +99,7 @@ final class SdkTracer implements Tracer {
                         .setSampler(Sampler.parentBased(Sampler.traceIdRatioBased(ratio)))
                         .setSpanLimits(
                                 SpanLimits.builder().setMaxNumberOfEvents(MAX_EVENTS).build())
-                        .addSpanProcessor(new ExportQueue(exporter, bytes / 2, exported, dropped))
+                        .addSpanProcessor(queue)
                         .build();
         this.callScope = provider.get(CALL_SCOPE);
         this.operationScope = provider.get(OPERATION_SCOPE);
@@ -155,6 +162,14 @@ final class SdkTracer implements Tracer {
     @Override
     public void close() {
         provider.shutdown().join(FLUSH_TIMEOUT.toNanos(), NANOSECONDS);
+        // The SDK reports failures through java.util.logging, whose shutdown hook has already run.
+        long lost = queue.unexportedSpans();
+        if (lost > 0) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "failed to export the remaining spans at shutdown; check the collector",
+                    LogFields.of("address", address, "spans", lost));
+        }
         abortExports.run();
     }
 

@@ -66,6 +66,7 @@ import java.util.stream.Collectors;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TracingIT {
     private static final String STAGE_SCOPE = "io.quorate";
+    private static final String SPANS_LOST = "failed to export the remaining spans at shutdown";
     private static final int LAST = Integer.MAX_VALUE;
 
     @RegisterExtension static final Members members = Members.perClass();
@@ -463,6 +464,7 @@ class TracingIT {
         assertEquals(
                 List.of(),
                 alwaysOn.log().lines().filter(line -> line.startsWith("WARNING")).toList());
+        assertFalse(alwaysOn.log().contains(SPANS_LOST), alwaysOn::log);
     }
 
     @Test
@@ -512,6 +514,7 @@ class TracingIT {
                 // An export would time out only after 10 s, and several batches are waiting.
                 ProcessHandle.of(member.pid()).orElseThrow().destroy();
                 assertTrue(member.exitsWithin(15, TimeUnit.SECONDS), member::diagnostics);
+                member.awaitLog(SPANS_LOST);
             }
         }
     }
