@@ -18,10 +18,18 @@ const ICONS = {
   leaf: circle(12, 12, 2),
 };
 
+// The next step for the errors of etcd's API that do not state one.
+const HINTS = new Map([
+  ['etcdserver: permission denied', 'Your roles must permit this for all affected keys; see Users & roles.'],
+  ['etcdserver: no leader', 'This needs a quorum of members.'],
+  ['etcdserver: request timed out', 'The cluster may have no quorum. A write may still be applied.'],
+]);
+
 export const Icon = ({ name }) => html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
 export const Badge = ({ tone = '', children }) => html`<span class="badge ${tone}">${children}</span>`;
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
-export const ErrorMessage = ({ error }) => error && html`<p class="note bad" role="alert">${error.message}</p>`;
+export const ErrorMessage = ({ error }) => error && html`
+  <p class="note bad" role="alert">${error.message}${HINTS.has(error.message) && `. ${HINTS.get(error.message)}`}</p>`;
 export const KeyLink = ({ name }) => html`<a class="mono" href=${link('keys', name)}>${escapeBytes(name)}</a>`;
 export const Meter = ({ ratio }) => html`<span class="meter"><span style=${{ width: `${Math.min(100, ratio * 100)}%` }} /></span>`;
 

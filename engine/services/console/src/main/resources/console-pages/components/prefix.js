@@ -23,6 +23,7 @@ const PrefixInput = ({ value, onChange, disabled }) => html`
 
 function Matches({ data, error }) {
   if (error) return html`<${ErrorMessage} error=${error} />`;
+  if (data === undefined) return html`<p class="empty loading">Counting…</p>`;
   if (!data) return null;
   if (!data.count) return html`<p class="muted" role="status">No keys have this prefix.</p>`;
   return html`

@@ -10,9 +10,9 @@ const MEMBER_COLUMNS = ['Member', 'Status', 'Version', 'URLs', 'Term', 'Lag', 'D
 export default function Cluster() {
   const result = useQuery(signal => query('cluster', {}, signal), [], 2000);
   return html`
-    <${QueryResult} result=${result}>${({ status, warnings }) => html`
+    <${QueryResult} result=${withConnectionState(result)}>${({ status, warnings }) => html`
       <${Heading} title="Cluster" description="Cluster ${status.id}, as reported by ${status.members.find(member => member.self)?.name}">
-        ${!result.error && html`<${HealthBadge} warnings=${warnings} />`}
+        ${result.error ? html`<${Badge} tone="large">Last known status<//>` : html`<${HealthBadge} warnings=${warnings} />`}
       <//>
       <div class="contents">${warnings.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
       <${Summary} ...${status} />
@@ -22,6 +22,14 @@ export default function Cluster() {
       <${LoadCharts} />
       <div class="grid two"><${Memory} ...${status.memory} /><${Backup} backup=${status.backup} /></div>`}
     <//>`;
+}
+
+/** Shows the serving member as unreachable while it does not respond. Only an error response has a status. */
+function withConnectionState(result) {
+  if (!result.data || !result.error || result.error.status) return result;
+  const { status } = result.data;
+  const members = status.members.map(member => (member.self ? { ...member, reachable: false, progress: null } : member));
+  return { ...result, data: { ...result.data, status: { ...status, members } } };
 }
 
 function HealthBadge({ warnings }) {

@@ -6,7 +6,7 @@ import { GrantLease, RenewLease, RevokeLease } from '../components/leases.js';
 
 const POLL_MILLIS = 3000;
 
-export default function Leases() {
+export default function Leases({ session }) {
   const queues = useQuery(signal => query('queues', {}, signal), [], POLL_MILLIS);
   return html`
     <${Heading} title="Leases & locks" description="Lock holders, election leaders, waiters and lease TTLs." />
@@ -16,7 +16,7 @@ export default function Leases() {
         ? html`<div class="grid two">${rows.map(queue => html`<${LockQueue} ...${queue} name=${atob(queue.key).slice(0, -1)} />`)}</div>`
         : html`<div class="card"><${Empty}>No locks or elections found.<//></div>`}`}
     <//>
-    <${LeaseTable} />`;
+    <${LeaseTable} isRoot=${session.root} />`;
 }
 
 function LockQueue({ name, length, firstWaiters }) {
@@ -30,7 +30,7 @@ function LockQueue({ name, length, firstWaiters }) {
   return html`<${Card} title=${html`<span class="mono">${escapeBytes(name)}</span>`} aside=${summary}><${Table} rows=${rows} /><//>`;
 }
 
-function LeaseTable() {
+function LeaseTable({ isRoot }) {
   const [pageStarts, setPageStarts] = useState([0]);
   const load = async signal => ({ ...(await query('leases', { from: pageStarts.at(-1) }, signal)), loadedAt: performance.now() });
   const result = useQuery(load, [pageStarts], POLL_MILLIS);
@@ -58,10 +58,11 @@ function LeaseTable() {
     ${result.data?.next > 0 && html`<button onClick=${() => setPageStarts([...pageStarts, result.data.next])}>Next</button>`}
     <button onClick=${() => open(GrantLease)}>New lease…</button>`;
   const columns = ['ID', 'Remaining TTL', 'Granted TTL', 'Keys', ''];
+  const empty = isRoot ? 'No leases to show.' : 'No leases to show. A lease appears once it has keys, if you can read all of them.';
   return html`
     <${Card} title="Leases" aside=${buttons}>
       <${QueryResult} result=${result}>
-        ${({ rows }) => html`<${Table} columns=${columns} rows=${rows.map(row)} empty="No leases to show." />`}
+        ${({ rows }) => html`<${Table} columns=${columns} rows=${rows.map(row)} empty=${empty} />`}
       <//>
     <//>
     ${dialog}`;

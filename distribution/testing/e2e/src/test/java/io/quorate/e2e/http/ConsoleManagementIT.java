@@ -276,7 +276,7 @@ final class ConsoleManagementIT {
         root.put("/app/cache0", "after the prefix");
         openAs("alice", "keys").click("Delete prefix…").awaitText("dialog", "Prefix");
         assertEquals("Delete", browser.text("dialog button:disabled"), "the prefix is empty");
-        browser.type(PREFIX, "/").awaitText("dialog", "permission denied");
+        browser.type(PREFIX, "/").awaitText("dialog", "permission denied. Your roles must permit");
         browser.type(PREFIX, "/app/cache/").type(CONFIRMATION, "12").click("Delete 120 keys");
         assertEquals(1L, browser.eval("document.querySelectorAll('dialog input:invalid').length"));
         browser.type(CONFIRMATION, "120").screenshot("delete-prefix");
@@ -525,6 +525,14 @@ final class ConsoleManagementIT {
         assertFalse(browser.text("main").contains("member remove"));
         browser.screenshot("unreachable");
 
+        // Another cluster at its peer URL is not the member. m2 has no cached status.
+        Member other =
+                MEMBERS.start(
+                        "other", Binaries.quorate(), "--listen-peer-urls=" + killed.peerUrl());
+        String status = root().post("/console/query/cluster", "{}").toString();
+        assertTrue(status.contains("m3 is unreachable"), status);
+        other.kill();
+
         browser.awaitCondition(
                 "the suggested command names the member",
                 () ->
@@ -536,6 +544,9 @@ final class ConsoleManagementIT {
                 "the member is removed",
                 () -> runDisplayedCommand("details .command").exitCode() == 0);
         browser.awaitText("2 of 2");
+
+        cluster.member("m1").kill();
+        browser.awaitText("Last known status").awaitText("tbody tr:nth-child(1)", "unreachable");
     }
 
     private static Exec.Result runDisplayedCommand(String selector) {

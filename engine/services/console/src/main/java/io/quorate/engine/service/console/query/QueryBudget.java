@@ -78,9 +78,14 @@ public final class QueryBudget implements AutoCloseable {
 
     /** Charges bytes added to the response to the budget, and returns them. */
     public byte[] chargeResponse(byte[] bytes) {
-        chargeMemory((long) RESPONSE_EXPANSION * bytes.length);
-        responseBytes += bytes.length;
+        chargeResponse(bytes.length);
         return bytes;
+    }
+
+    /** Charges a number of bytes added to the response to the budget. */
+    public void chargeResponse(long bytes) {
+        chargeMemory(RESPONSE_EXPANSION * bytes);
+        responseBytes += bytes;
     }
 
     /**

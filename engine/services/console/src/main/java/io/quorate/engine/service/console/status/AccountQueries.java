@@ -1,5 +1,6 @@
 package io.quorate.engine.service.console.status;
 
+import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.extension.ServerInfo;
@@ -12,6 +13,14 @@ import java.util.Optional;
 
 /** Queries about users and roles. Root can inspect all users; other users only themselves. */
 public final class AccountQueries {
+    private static final long MAX_LIST_BYTES = 4 << 20;
+
+    /** The JSON around a name or a permission. */
+    private static final int ENTRY_BYTES = 48;
+
+    /** The length of a JSON escape sequence. */
+    private static final int MAX_BYTES_PER_CHAR = 6;
+
     private AccountQueries() {}
 
     /**
@@ -59,9 +68,39 @@ public final class AccountQueries {
                                 .toList()
                         : List.of(new User(caller.user(), auth.rolesOf(caller)));
         List<String> roles = isRoot ? auth.roleNames() : auth.rolesOf(caller);
-        return new UsersAndRoles(
-                users,
-                roles.stream().map(name -> new Role(name, auth.permissionsOf(name))).toList());
+        var list =
+                new UsersAndRoles(
+                        users,
+                        roles.stream()
+                                .map(name -> new Role(name, auth.permissionsOf(name)))
+                                .toList());
+        long bytes = maxJsonBytes(list);
+        if (bytes > MAX_LIST_BYTES) {
+            throw new ConsoleException(
+                    400, "there are too many users and permissions to show; use etcdctl");
+        }
+        context.budget().chargeResponse(bytes);
+        return list;
+    }
+
+    private static long maxJsonBytes(UsersAndRoles list) {
+        long bytes = 0;
+        for (User user : list.users()) {
+            bytes += maxJsonBytes(user.name());
+            for (String role : user.roles()) bytes += maxJsonBytes(role);
+        }
+        for (Role role : list.roles()) {
+            bytes += maxJsonBytes(role.name());
+            for (Permission permission : role.permissions()) {
+                long keyBytes = (long) permission.key().length + permission.rangeEnd().length;
+                bytes += ENTRY_BYTES + 4 * keyBytes / 3;
+            }
+        }
+        return bytes;
+    }
+
+    private static long maxJsonBytes(String name) {
+        return ENTRY_BYTES + (long) MAX_BYTES_PER_CHAR * name.length();
     }
 
     public static KeyAccess keyAccess(QueryContext context) {

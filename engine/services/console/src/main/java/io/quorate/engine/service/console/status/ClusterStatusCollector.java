@@ -3,6 +3,7 @@ package io.quorate.engine.service.console.status;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.peer.PeerHttpClient.HttpStatusException;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.extension.ServerInfo;
@@ -10,7 +11,6 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
 
 import java.io.IOException;
-import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -144,9 +144,12 @@ public final class ClusterStatusCollector {
             try {
                 return Optional.of(poll(url));
             } catch (IOException | IllegalArgumentException | ConsoleException e) {
-                if (e instanceof SocketTimeoutException) continue;
-                Optional<PeerResponse> response = pollVersion(url);
-                if (response.isPresent()) return response;
+                // With any other status, such as that of another cluster's member, /version would
+                // succeed although the member is not there.
+                if (e instanceof HttpStatusException error && error.status() == 404) {
+                    Optional<PeerResponse> response = pollVersion(url);
+                    if (response.isPresent()) return response;
+                }
             }
         }
         return Optional.empty();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.fixtures.InMemoryStorageEnv;
+import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.console.query.QueryBudget;
@@ -189,6 +190,17 @@ class KeyQueriesTest {
         assertThrows(
                 EtcdException.class,
                 () -> new SupportBundleQuery(null, null, null, null).execute(context()));
+    }
+
+    @Test
+    void oversizedListOfAccountsIsRejectedBeforeItIsEncoded() {
+        enableAuthWithReadAccess("a", "b");
+        assertEquals(1, AccountQueries.listUsersAndRoles(context()).roles().size());
+        for (int i = 0; i < 4; i++) {
+            var permission = new Permission(Permission.READ, new byte[(1 << 20) + i], EMPTY);
+            apply(new AuthCommand.RoleGrantPermission("alice", Optional.of(permission)));
+        }
+        assertThrows(ConsoleException.class, () -> AccountQueries.listUsersAndRoles(context()));
     }
 
     @Test
