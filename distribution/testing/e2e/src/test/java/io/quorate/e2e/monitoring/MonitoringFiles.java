@@ -48,10 +48,13 @@ final class MonitoringFiles {
                 .toList();
     }
 
+    static Object dashboard() {
+        return read(Binaries.home().resolve("conf/monitoring/dashboard.json"));
+    }
+
     /** Returns the queries of all panels, with values for Grafana's variables. */
     static List<String> dashboardQueries(String job) {
-        Object dashboard = read(Binaries.home().resolve("conf/monitoring/dashboard.json"));
-        return listAt(dashboard, "panels").stream()
+        return listAt(dashboard(), "panels").stream()
                 .filter(panel -> !valueAt(panel, "type").equals("row"))
                 .flatMap(panel -> listAt(panel, "targets").stream())
                 .map(target ->
