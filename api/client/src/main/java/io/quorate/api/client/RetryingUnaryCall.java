@@ -50,7 +50,10 @@ final class RetryingUnaryCall<ReqT, RespT> {
 
     private final Client client;
     private final MethodDescriptor<ReqT, RespT> method;
-    private final ReqT request;
+
+    /** Cleared on completion, because a pending connection attempt retains a cancelled call. */
+    private volatile @Nullable ReqT request;
+
     private final RetryPolicy retryPolicy;
     private final Metadata extraMetadata;
     private final @Nullable Deadline deadline;
@@ -77,6 +80,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
         this.retryPolicy = retryPolicy;
         this.extraMetadata = extraMetadata;
         this.deadline = deadline;
+        var _ = result.whenComplete((response, failure) -> this.request = null);
     }
 
     CompletableFuture<RespT> result() {
@@ -120,7 +124,8 @@ final class RetryingUnaryCall<ReqT, RespT> {
     }
 
     private void send(GrpcClientConnection connection, Metadata metadata) {
-        if (result.isDone()) {
+        ReqT message = request;
+        if (message == null || result.isDone()) {
             return;
         }
         CallOptions options =
@@ -130,7 +135,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
         startAttempt(
                 call,
                 metadata,
-                request,
+                message,
                 (response, status, trailers) -> {
                     if (response.isPresent()) {
                         result.complete(response.get());

@@ -71,6 +71,12 @@ final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
         public void onCancel() {
             upstreamCall.cancel("the client canceled the call", null);
         }
+
+        /** The member's call is still open if the proxy has rejected a request. */
+        @Override
+        public void onComplete() {
+            upstreamCall.cancel("the proxy closed the call", null);
+        }
     }
 
     /** Forwards responses to the client. Sending blocks while the client does not read. */

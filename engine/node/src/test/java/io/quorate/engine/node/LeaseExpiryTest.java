@@ -112,6 +112,19 @@ class LeaseExpiryTest {
     }
 
     @Test
+    void completedBatchesDoNotCountTowardTheLimit() {
+        grant(7, 60);
+        ByteBuffer request = ByteBuffer.allocate(4096 * Long.BYTES);
+        while (request.hasRemaining()) request.putLong(7);
+        for (int batch = 0; batch < 10; batch++) {
+            assertEquals(
+                    60,
+                    ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request.array())))
+                            .getLong());
+        }
+    }
+
+    @Test
     void batchRenewalDoesNotWaitForRevocationOfExpiredLease() {
         grant(7, 10);
         grant(8, 60);

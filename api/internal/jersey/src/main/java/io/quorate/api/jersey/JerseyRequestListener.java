@@ -65,7 +65,9 @@ final class JerseyRequestListener implements HttpRequestListener {
         streamingThread =
                 Thread.ofVirtual()
                         .name("streaming-body")
-                        .unstarted(() -> streamingBody.writeAndEnd(response));
+                        .unstarted(
+                                response.keepRequestMemory(
+                                        () -> streamingBody.writeAndEnd(response)));
         if (cancelled) {
             streamingThread.interrupt();
         }

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
@@ -63,7 +64,7 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         Status stoppingStatus = Status.UNAVAILABLE.withDescription("the proxy is stopping");
         for (UpstreamStream stream : upstreamStreams.values()) {
             stream.clientStreams.forEach(call -> call.closeWith(stoppingStatus));
-            stream.stream.close();
+            stream.close();
         }
         upstreamStreams.clear();
     }
@@ -90,6 +91,11 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
                             LeaseKeepAliveProxy.this,
                             MAX_IN_FLIGHT_RENEWALS,
                             executor());
+        }
+
+        void close() {
+            stream.close();
+            pendingRenewals.forEach(renewal -> renewal.clientStream.released.countDown());
         }
 
         void send(Renewal renewal) {
@@ -130,7 +136,10 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         public void onRejected(Status status) {
             List<Renewal> rejectedRenewals = List.copyOf(pendingRenewals);
             pendingRenewals.clear();
-            rejectedRenewals.forEach(renewal -> renewal.clientStream.closeWith(status));
+            for (Renewal renewal : rejectedRenewals) {
+                renewal.clientStream.closeWith(status);
+                renewal.clientStream.onRenewalEnded();
+            }
         }
     }
 
@@ -143,9 +152,13 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         private final CoalescingTask sendTask = new CoalescingTask(executor(), this::send);
         private volatile @Nullable Status closeStatus;
 
+        /** Opens when the call has ended and no renewal retains it. */
+        private final CountDownLatch released = new CountDownLatch(1);
+
         // Guarded by the enclosing instance.
         private int pendingRenewalCount;
         private boolean halfClosed;
+        private boolean ended;
 
         // Accessed only by send().
         private boolean headersSent;
@@ -166,7 +179,9 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
         public void onMessage(LeaseKeepAliveRequest request) {
             synchronized (LeaseKeepAliveProxy.this) {
                 pendingRenewalCount++;
-                upstreamStream.send(new Renewal(this, request));
+                // Drops unknown fields, which may be large.
+                var idOnly = LeaseKeepAliveRequest.newBuilder().setID(request.getID()).build();
+                upstreamStream.send(new Renewal(this, idOnly));
             }
         }
 
@@ -189,19 +204,34 @@ public final class LeaseKeepAliveProxy implements AutoCloseable {
             onComplete();
         }
 
+        /** Waits for the pending renewals, because the call is charged only until this returns. */
         @Override
         public void onComplete() {
             synchronized (LeaseKeepAliveProxy.this) {
+                ended = true;
                 upstreamStream.clientStreams.remove(this);
                 if (upstreamStream.clientStreams.isEmpty()
                         && upstreamStreams.remove(upstreamStream.caller, upstreamStream)) {
-                    upstreamStream.stream.close();
+                    upstreamStream.close();
                 }
+                if (pendingRenewalCount == 0
+                        || upstreamStreams.get(upstreamStream.caller) != upstreamStream) {
+                    return;
+                }
+            }
+            try {
+                released.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
             }
         }
 
+        void onRenewalEnded() {
+            if (--pendingRenewalCount == 0 && ended) released.countDown();
+        }
+
         void enqueueResponse(LeaseKeepAliveResponse response) {
-            pendingRenewalCount--;
+            onRenewalEnded();
             responses.add(response);
             sendTask.schedule();
             closeIfDone();

@@ -69,7 +69,8 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     @Override
     public void onMessage(WatchRequest request) {
         switch (request.getRequestUnionCase()) {
-            case CREATE_REQUEST -> coalescer.createWatch(this, request.getCreateRequest());
+            // Waits, because a request is charged only until this callback returns.
+            case CREATE_REQUEST -> coalescer.createWatch(this, request.getCreateRequest()).join();
             case CANCEL_REQUEST -> {
                 coalescer.cancelWatch(this, request.getCancelRequest().getWatchId());
                 scheduleNextRead();

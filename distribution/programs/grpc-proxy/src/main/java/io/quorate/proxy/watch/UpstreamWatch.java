@@ -4,10 +4,15 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /** A watch on a member and the client watches that it serves. Guarded by {@link WatchCoalescer}. */
 final class UpstreamWatch {
     final CoalescingKey key;
+
+    /** Completes when no create request for this watch is queued or unacknowledged. */
+    CompletableFuture<Void> creation = CompletableFuture.allOf();
+
     final Set<ClientWatch> watchers = new LinkedHashSet<>();
 
     /** The upstream stream that carries this watch. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * An upstream watch stream for one set of credentials. Sends create, cancel and progress requests,
@@ -45,6 +46,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
      * of compaction, so that the watch can be recreated on another member.
      */
     private static final int PROGRESS_INTERVAL_TICKS = 5;
+
+    /** Further progress requests are ignored, as a member ignores them while watches catch up. */
+    private static final int MAX_PROGRESS_REQUESTS = 1 << 16;
 
     final CallerMetadata caller;
     final Set<UpstreamWatch> upstreamWatches = new LinkedHashSet<>();
@@ -110,6 +114,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     }
 
     private void requestCreation(UpstreamWatch watch) {
+        watch.creation = new CompletableFuture<>();
         pendingCreates.add(watch);
         stream.send(
                 WatchRequest.newBuilder()
@@ -143,7 +148,10 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     // ---- progress
 
     void enqueueProgressRequest(ProgressRequest request) {
-        queuedProgressRequests.add(request);
+        if (queuedProgressRequests.size() + inFlightProgressRequests.size()
+                < MAX_PROGRESS_REQUESTS) {
+            queuedProgressRequests.add(request);
+        }
         requestProgress();
     }
 
@@ -176,6 +184,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
      * watches are catching up.
      */
     void tick() {
+        // A request retains the call of its client, and needs no response without a watch.
+        queuedProgressRequests.removeIf(request -> request.clientStream().watchers.isEmpty());
+        inFlightProgressRequests.removeIf(request -> request.clientStream().watchers.isEmpty());
         ticksSinceProgress++;
         boolean isProgressDue = ticksSinceProgress >= PROGRESS_INTERVAL_TICKS;
         if (progressInFlight && ticksSinceProgress > 1
@@ -194,6 +205,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
 
     void close() {
         stream.close();
+        pendingCreates.forEach(watch -> watch.creation.complete(null));
     }
 
     /**
@@ -228,6 +240,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
 
     @Override
     public void onDisconnected() {
+        pendingCreates.forEach(watch -> watch.creation.complete(null));
         pendingCreates.clear();
         watchesById.clear();
         progressInFlight = false;
@@ -268,6 +281,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
 
     private void onCreated(WatchResponse envelope) {
         UpstreamWatch watch = pendingCreates.remove();
+        watch.creation.complete(null);
         boolean stillNeeded = upstreamWatches.contains(watch);
         if (envelope.getCanceled()) {
             if (stillNeeded) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
@@ -145,10 +146,13 @@ public final class WatchCoalescer implements AutoCloseable {
     /**
      * Starts creating a watch. Either {@link ClientWatchStream#onCreated} or {@link
      * ClientWatchStream#onCreateRejected} is called with the result.
+     *
+     * @return a future that completes when no upstream stream queues the request
      */
-    synchronized void createWatch(ClientWatchStream clientStream, WatchCreateRequest request) {
+    synchronized CompletableFuture<Void> createWatch(
+            ClientWatchStream clientStream, WatchCreateRequest request) {
         if (!clientStreams.contains(clientStream)) {
-            return;
+            return CompletableFuture.allOf();
         }
         long id = request.getWatchId();
         if (id != 0 && clientStream.watchers.containsKey(id)) {
@@ -160,7 +164,7 @@ public final class WatchCoalescer implements AutoCloseable {
                             .setCanceled(true)
                             .setCancelReason(DUPLICATE_WATCH_ID_MESSAGE)
                             .build());
-            return;
+            return CompletableFuture.allOf();
         }
         CoalescingKey key =
                 CoalescingKey.of(namespace.translateWatchRequest(request), clientStream.caller);
@@ -169,6 +173,7 @@ public final class WatchCoalescer implements AutoCloseable {
                 new ClientWatch(clientStream, key, request.getProgressNotify(), id);
         watch.add(clientStream.pendingCreate);
         sharedStreamFor(clientStream.caller).open(watch);
+        return watch.creation;
     }
 
     synchronized void cancelWatch(ClientWatchStream clientStream, long id) {

@@ -21,17 +21,23 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /**
  * Checks that a request stays in the memory budget for as long as a handler holds it, even if its
- * client has gone. A token of a login that has not been applied makes the handler wait.
+ * client has gone. A token of a login that has not been applied, or a lost quorum, makes the
+ * handler wait.
  */
 final class AbandonedRequestIT {
     private static final int KEY_BYTES = 150_000;
+    private static final int CONNECTIONS = 20;
+    private static final int PADDING_FIELDS = 10;
+    private static final int PADDING_BYTES = 120;
 
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 
@@ -71,6 +77,55 @@ final class AbandonedRequestIT {
             disconnect(socket);
         }
         assertChargedUntilTheNextEntry();
+    }
+
+    @Test
+    void http2RequestAndItsConnectionAreChargedWhileTheyWaitForAQuorum() throws IOException {
+        Cluster cluster =
+                new Cluster(MEMBERS, Binaries.quorate()).withMember("a").withMember("b").start();
+        Member server = cluster.member("a");
+        cluster.awaitLeader();
+        cluster.member("b").pause();
+        // The fixed costs of a connection and a request, and two copies of the padding.
+        long bytes = CONNECTIONS * (6_656L + (10 << 10) + 2 * PADDING_FIELDS * PADDING_BYTES);
+        List<Socket> sockets = new ArrayList<>();
+        for (int i = 0; i < CONNECTIONS; i++) {
+            sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.clientPort()));
+            sockets.getLast().getOutputStream().write(http2Get("/readyz"));
+        }
+        cluster.await(() -> usedBytes(server) >= bytes);
+
+        for (Socket socket : sockets) {
+            try (socket) {
+                disconnect(socket);
+            }
+        }
+
+        double chargedBytes = usedBytes(server);
+        cluster.member("b").resume();
+        assertTrue(chargedBytes >= bytes, () -> "only " + chargedBytes + " bytes are charged");
+        cluster.await(() -> usedBytes(server) < bytes / 4.0);
+    }
+
+    /** Returns the connection preface and a request, whose strings are all HPACK literals. */
+    private static byte[] http2Get(String path) {
+        String fields =
+                field(":method", "GET")
+                        + field(":scheme", "http")
+                        + field(":authority", "localhost")
+                        + field(":path", path)
+                        + field("x", "p".repeat(PADDING_BYTES)).repeat(PADDING_FIELDS);
+        byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);
+        ByteBuffer frames =
+                ByteBuffer.allocate(preface.length + 2 * 9 + fields.length()).put(preface);
+        // An empty SETTINGS frame, and HEADERS with END_STREAM and END_HEADERS.
+        frames.putInt(4).put((byte) 0).putInt(0);
+        frames.putInt(fields.length() << 8 | 1).put((byte) 5).putInt(1);
+        return frames.put(fields.getBytes(US_ASCII)).array();
+    }
+
+    private static String field(String name, String value) {
+        return "\0" + (char) name.length() + name + (char) value.length() + value;
     }
 
     private static String threadDump() {
@@ -121,7 +176,11 @@ final class AbandonedRequestIT {
     }
 
     private static double usedBytes() {
-        return member.metric("quorate_memory_used_bytes", "share=\"requests\"")
-                + member.metric("quorate_memory_used_bytes", "share=\"connections\"");
+        return usedBytes(member);
+    }
+
+    private static double usedBytes(Member server) {
+        return server.metric("quorate_memory_used_bytes", "share=\"requests\"")
+                + server.metric("quorate_memory_used_bytes", "share=\"connections\"");
     }
 }

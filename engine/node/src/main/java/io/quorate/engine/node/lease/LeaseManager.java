@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -26,6 +27,12 @@ public final class LeaseManager {
     /** In the response to a batch: the follower should retry this renewal. */
     private static final long RETRY = -1;
 
+    /**
+     * The limit for renewals in pending batches. Each takes about 25 times its size on the wire.
+     */
+    private static final int MAX_BATCHED_RENEWALS = 8 * LeaseMessageCodec.MAX_BATCH_SIZE;
+
+    private final Semaphore batchedRenewals = new Semaphore(MAX_BATCHED_RENEWALS);
     private final NodeConfig config;
     private final StateMachine state;
     private final LongSupplier idGenerator;
@@ -112,6 +119,9 @@ public final class LeaseManager {
     /** Handles a batch of renewals that a follower forwarded. */
     public CompletableFuture<byte[]> handleRenewalBatch(byte[] request) {
         long[] leaseIds = LeaseMessageCodec.decodeBatchRequest(request);
+        if (!batchedRenewals.tryAcquire(leaseIds.length)) {
+            return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
+        }
         return requireLeader()
                 .thenCompose(ignored -> {
                     long deadline = forwardedRequestDeadline();
@@ -123,6 +133,7 @@ public final class LeaseManager {
                             .thenApply(all ->
                                     ttls.stream().mapToLong(CompletableFuture::join).toArray());
                 })
+                .whenComplete((ttls, thrown) -> batchedRenewals.release(leaseIds.length))
                 .thenApply(LeaseMessageCodec::encodeBatch);
     }
 

@@ -79,6 +79,11 @@ public final class HpackDecoder {
         return table.sizeBytes();
     }
 
+    /** Frees the dynamic table after the last header block of the connection. */
+    public void clearTable() {
+        table.evictTo(0);
+    }
+
     /** Decodes one field and returns its contribution to the list size. */
     private long decodeField(int firstByte, ReceivedHeaders headers, long listBytes)
             throws Http2ConnectionException {

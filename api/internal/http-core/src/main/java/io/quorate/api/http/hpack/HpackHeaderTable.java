@@ -221,7 +221,7 @@ final class HpackHeaderTable {
         return sizeBytes;
     }
 
-    private void evictTo(int targetBytes) {
+    void evictTo(int targetBytes) {
         int slots = ring.length / 2;
         while (entryCount > 0 && sizeBytes > targetBytes) {
             int oldestSlot = Math.floorMod(newestSlot - (entryCount - 1), slots);

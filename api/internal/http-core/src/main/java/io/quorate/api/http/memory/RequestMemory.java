@@ -11,7 +11,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The memory of one request: a fixed cost, the input that has not been processed, and a reservation
@@ -46,8 +45,8 @@ public final class RequestMemory {
     private final boolean longLived;
     private final boolean essential;
 
-    /** The connection's count of requests in the reserve. Also its key for fair queuing. */
-    private final AtomicInteger essentialRequests;
+    /** Also the connection's key for fair queuing. */
+    private final ConnectionRequests connection;
 
     private final BufferCharge inputCharge;
     private final BufferCharge outputCharge;
@@ -67,12 +66,13 @@ public final class RequestMemory {
             long fixedBytes,
             boolean longLived,
             boolean essential,
-            AtomicInteger essentialRequests) {
+            ConnectionRequests connection) {
         this.memory = memory;
         this.fixedBytes = fixedBytes;
         this.longLived = longLived;
         this.essential = essential;
-        this.essentialRequests = essentialRequests;
+        this.connection = connection;
+        connection.add(essential);
         this.inputCharge = new BufferCharge(memory);
         this.outputCharge = new BufferCharge(memory);
         this.reservationPool = memory.requests();
@@ -83,21 +83,19 @@ public final class RequestMemory {
      * the connection and one for the handler; see {@link #release}.
      *
      * @param target the path and query
-     * @param essentialRequests counts the connection's requests that use the reserve; one instance
-     *     per connection
+     * @param connection one instance per connection
      * @return null if the request must be rejected
      */
     public static @Nullable RequestMemory tryAdmit(
-            ServerMemory memory, String target, long fixedBytes, AtomicInteger essentialRequests) {
+            ServerMemory memory, String target, long fixedBytes, ConnectionRequests connection) {
         boolean longLived = memory.classifier().isLongLived(target);
         if (memory.tryCharge(fixedBytes, longLived ? Priority.LONG_LIVED : Priority.NORMAL)) {
-            return new RequestMemory(memory, fixedBytes, longLived, false, essentialRequests);
+            return new RequestMemory(memory, fixedBytes, longLived, false, connection);
         }
-        if (essentialRequests.get() < MAX_ESSENTIAL_REQUESTS
+        if (connection.essentialCount() < MAX_ESSENTIAL_REQUESTS
                 && memory.classifier().isEssential(target)
                 && memory.tryCharge(fixedBytes, Priority.ESSENTIAL)) {
-            essentialRequests.incrementAndGet();
-            return new RequestMemory(memory, fixedBytes, longLived, true, essentialRequests);
+            return new RequestMemory(memory, fixedBytes, longLived, true, connection);
         }
         memory.connections().recordRejection();
         return null;
@@ -238,7 +236,7 @@ public final class RequestMemory {
         inputCharge.close();
         outputCharge.close();
         memory.connections().release(fixedBytes);
-        if (essential) essentialRequests.decrementAndGet();
+        connection.remove(essential);
     }
 
     /** Resizes the reservation without waiting. If that fails, the reservation is released. */
@@ -281,7 +279,7 @@ public final class RequestMemory {
     private CompletableFuture<Void> enqueue(long bytes) {
         reservationPool = memory.requests();
         reservationBytes = Math.min(bytes, reservationPool.capacityBytes());
-        reservation = reservationPool.acquireFor(essentialRequests, reservationBytes);
+        reservation = reservationPool.acquireFor(connection, reservationBytes);
         return reservation;
     }
 

@@ -25,6 +25,7 @@ import io.quorate.api.http.http2.frame.Http2FrameReader;
 import io.quorate.api.http.http2.frame.Http2FrameValidator;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.ConnectionRequests;
 import io.quorate.api.http.memory.ServerMemory;
 
 import org.jspecify.annotations.Nullable;
@@ -254,6 +255,15 @@ public final class GrpcServerConnection {
     /** Signals that the client has disconnected. All calls are cancelled. */
     public void disconnected() {
         abort();
+        // A blocked handler retains this connection, whose buffers are no longer charged.
+        frameReader.stop();
+        headerAssembler.clear();
+        hpackDecoder.clearTable();
+    }
+
+    /** Returns the requests that still hold memory, and so retain this connection. */
+    public ConnectionRequests requests() {
+        return streamOpener.requests();
     }
 
     /** Returns whether the client has opened any stream. */

@@ -15,6 +15,7 @@ import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.ConnectionRequests;
 import io.quorate.api.http.memory.RequestMemory;
 
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Validates and admits the requests of one connection. Each becomes a gRPC call or a plain HTTP
@@ -42,7 +42,7 @@ final class StreamOpener {
     private final Http2Writer writer;
     private final HttpHandler httpHandler;
     private final FloodGuard resetGuard;
-    private final AtomicInteger essentialRequests = new AtomicInteger();
+    private final ConnectionRequests requests = new ConnectionRequests();
     private boolean plainHttpSeen;
 
     StreamOpener(GrpcServerConnection connection, HttpHandler httpHandler, FloodGuard resetGuard) {
@@ -60,6 +60,10 @@ final class StreamOpener {
      */
     boolean hasSeenPlainHttp() {
         return plainHttpSeen;
+    }
+
+    ConnectionRequests requests() {
+        return requests;
     }
 
     /** Handles the complete header block that starts a new stream. */
@@ -143,7 +147,7 @@ final class StreamOpener {
         // The list size already includes 32 bytes for each field.
         long headerBytes = RequestMemory.headerBytes(headers.listBytes(), headers.size() / 2);
         return RequestMemory.tryAdmit(
-                settings.memory(), headers.path(), streamBytes + headerBytes, essentialRequests);
+                settings.memory(), headers.path(), streamBytes + headerBytes, requests);
     }
 
     private void refuseStream(int streamId) throws Http2ConnectionException {

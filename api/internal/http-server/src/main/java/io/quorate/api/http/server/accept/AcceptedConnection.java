@@ -66,6 +66,7 @@ final class AcceptedConnection {
 
     /** Releases the charge after the connection has ended. */
     synchronized void releaseCharge() {
+        socket.releaseMemory();
         if (borrowed) {
             memory.repay(chargedBytes);
         } else {

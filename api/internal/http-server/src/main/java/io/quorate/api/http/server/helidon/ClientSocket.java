@@ -214,10 +214,14 @@ public final class ClientSocket implements HelidonSocket {
         }
     }
 
-    /** Closes the socket without writing to it, and unblocks its threads. Idempotent. */
-    public void abort() {
+    /** Releases the charge for TLS, once no handshake step or handler retains this socket. */
+    public void releaseMemory() {
         SslEngineDriver tlsLayer = tls;
         if (tlsLayer != null) tlsLayer.releaseMemory();
+    }
+
+    /** Closes the socket without writing to it, and unblocks its threads. Idempotent. */
+    public void abort() {
         try {
             channel.close();
         } catch (IOException e) {

@@ -12,6 +12,7 @@ import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.ConnectionRequests;
 import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.ClientSocket;
@@ -25,7 +26,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -57,7 +57,7 @@ public final class Http1ServerConnection implements ServerConnection {
     private final SocketInputBuffer input;
     private final ServerMemory memory;
     private final BufferCharge inputCharge;
-    private final AtomicInteger essentialRequests = new AtomicInteger();
+    private final ConnectionRequests requests = new ConnectionRequests();
 
     /** The response of {@link #handler} that is in progress; null if there is none. */
     private final AtomicReference<@Nullable Http1ResponseWriter> response = new AtomicReference<>();
@@ -121,6 +121,7 @@ public final class Http1ServerConnection implements ServerConnection {
             Http1ResponseWriter currentResponse = response.get();
             if (currentResponse != null) currentResponse.cancel();
             sink.close();
+            requests.awaitReleased();
         }
     }
 
@@ -182,7 +183,7 @@ public final class Http1ServerConnection implements ServerConnection {
                         memory,
                         request.path() + '?' + request.query(),
                         REQUEST_BYTES + 2 * RequestMemory.headerBytes(headBytes.length, lines),
-                        essentialRequests);
+                        requests);
         if (requestMemory == null) throw new BadRequestException(429);
         return requestMemory;
     }

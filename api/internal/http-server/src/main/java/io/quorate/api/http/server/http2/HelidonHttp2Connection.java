@@ -62,6 +62,7 @@ final class HelidonHttp2Connection implements ServerConnection {
         } finally {
             sink.clearReaderThread();
             connection.disconnected();
+            connection.requests().awaitReleased();
         }
     }
 

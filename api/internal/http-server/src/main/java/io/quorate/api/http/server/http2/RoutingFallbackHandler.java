@@ -41,7 +41,9 @@ final class RoutingFallbackHandler implements HttpHandler {
         HelidonHttp2Bridge bridge = new HelidonHttp2Bridge(context, request, response);
         Thread.ofVirtual()
                 .name("http-routing")
-                .start(() -> bridge.serve(HELIDON_HTTP1_SELECTOR, UNLIMITED));
+                .start(
+                        response.keepRequestMemory(
+                                () -> bridge.serve(HELIDON_HTTP1_SELECTOR, UNLIMITED)));
         return bridge;
     }
 }

@@ -29,6 +29,7 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -240,6 +241,14 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                                     }
                                 })
                         .join();
+        if (current.isCancelled()) return;
+        // The plugin had no free thread. The timer would retain the context until the client's
+        // deadline.
+        try {
+            plugin.deadlines().execute(current::close);
+        } catch (RejectedExecutionException e) {
+            // The member is stopping, and has discarded the timer.
+        }
     }
 
     private synchronized Event nextEvent() {

@@ -61,8 +61,10 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call);
+        ServerCall.Listener<ReqT> listener = next.startCall(closeableCall, headers);
+        // Only now, because a call that fails to start gets no callback to unregister it.
         registerCall(closeableCall);
-        return new SimpleForwardingServerCallListener<>(next.startCall(closeableCall, headers)) {
+        return new SimpleForwardingServerCallListener<>(listener) {
             @Override
             public void onCancel() {
                 unregisterCall(closeableCall);

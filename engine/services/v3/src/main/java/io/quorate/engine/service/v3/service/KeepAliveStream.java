@@ -9,9 +9,12 @@ import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 
 /**
@@ -36,12 +39,14 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     /**
      * Sends responses on a separate thread, because sending may block and so must not run on the
-     * thread that completes a renewal.
+     * thread that completes a renewal. Cleared when the stream ends, so that a pending renewal does
+     * not retain a call that has left the memory budget.
      */
-    private final CoalescingTask sender =
-            new CoalescingTask(
-                    task -> Thread.ofVirtual().name("lease-keep-alive").start(task),
-                    this::sendResponses);
+    private final AtomicReference<@Nullable CoalescingTask> sender =
+            new AtomicReference<>(
+                    new CoalescingTask(
+                            task -> Thread.ofVirtual().name("lease-keep-alive").start(task),
+                            this::sendResponses));
 
     // Guarded by this, as are the calls to the observer.
     private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
@@ -69,6 +74,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         this.pool = pool;
         this.renewLease = renewLease;
         observer.setOnCancelHandler(this::end);
+        observer.setOnCloseHandler(this::end);
         observer.setOnReadyHandler(this::sendResponses);
         observer.disableAutoRequest();
         observer.request(1);
@@ -91,7 +97,17 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         }
         // On the leader, most renewals complete immediately and need no thread hand-off.
         if (response.isDone()) sendResponses();
-        else response.whenComplete((result, failure) -> sender.schedule());
+        else scheduleWhenDone(response, sender);
+    }
+
+    /** Static, so that the renewal refers to the stream only through the reference. */
+    private static void scheduleWhenDone(
+            CompletableFuture<?> renewal, AtomicReference<@Nullable CoalescingTask> sender) {
+        var _ =
+                renewal.whenComplete((result, failure) -> {
+                    CoalescingTask task = sender.get();
+                    if (task != null) task.schedule();
+                });
     }
 
     @Override
@@ -111,11 +127,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     private synchronized void end() {
         ended = true;
-        // The renewals continue without the stream.
+        sender.set(null);
+        // The renewals continue without the stream, so the lambda must not capture it.
+        MemoryPool slotPool = pool;
         long bytes = (long) reservedSlots * RENEWAL_BYTES;
         var unused =
                 CompletableFuture.allOf(inFlight.toArray(CompletableFuture<?>[]::new))
-                        .whenComplete((done, failure) -> pool.release(bytes));
+                        .whenComplete((done, failure) -> slotPool.release(bytes));
         reservedSlots = 0;
         inFlight.clear();
     }

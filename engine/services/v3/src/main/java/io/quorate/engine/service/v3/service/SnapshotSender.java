@@ -30,9 +30,9 @@ import java.util.concurrent.TimeUnit;
  * digest. The file is generated on the fly from one read view, so writes continue and only a few
  * pages are held on the heap.
  *
- * <p>Runs on its own thread, which blocks while the client is not ready. The call's callbacks only
- * wake it. The view retains memory and disk space, so few snapshots are sent at a time, and a
- * client that stops reading is disconnected.
+ * <p>Runs on its own thread, which blocks while the client is not ready. The call's callbacks wake
+ * it. The view retains memory and disk space, so few snapshots are sent at a time, and a client
+ * that stops reading is disconnected.
  */
 final class SnapshotSender extends OutputStream {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
@@ -62,9 +62,13 @@ final class SnapshotSender extends OutputStream {
     private final Histogram durationHistogram;
     private final Limits limits;
     private final MessageDigest sha256 = BoltFile.sha256();
+    private final Thread thread = Thread.ofVirtual().name("snapshot").unstarted(this::run);
     private String storageVersion = "";
     private long remainingBytes;
-    private byte[] blob = new byte[BLOB_BYTES];
+
+    /** Empty until this sender has a permit. */
+    private byte[] blob = {};
+
     private int blobLength;
 
     private SnapshotSender(
@@ -90,9 +94,20 @@ final class SnapshotSender extends OutputStream {
             Limits limits) {
         SnapshotSender sender =
                 new SnapshotSender(stateMachine, observer, durationHistogram, limits);
-        observer.setOnCancelHandler(sender::wakeUp);
+        observer.setOnCancelHandler(sender::awaitEnd);
         observer.setOnReadyHandler(sender::wakeUp);
-        Thread.ofVirtual().name("snapshot").start(sender::run);
+        sender.thread.start();
+    }
+
+    /** Waits for the thread, because the call is charged only until this callback returns. */
+    private void awaitEnd() {
+        wakeUp();
+        if (Thread.currentThread().equals(thread)) return;
+        try {
+            thread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void run() {
@@ -135,6 +150,7 @@ final class SnapshotSender extends OutputStream {
     }
 
     private void send() throws IOException {
+        blob = new byte[BLOB_BYTES];
         long start = System.nanoTime();
         try (ReadView view = stateMachine.view()) {
             SnapshotExporter snapshot = new SnapshotExporter(view);

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -12,6 +13,7 @@ import io.quorate.engine.state.model.EtcdError;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -105,6 +107,25 @@ class KeepAliveStreamTest {
     }
 
     @Test
+    void pendingRenewalDoesNotRetainAClosedCall() {
+        var renewal = new CompletableFuture<LeaseKeepAliveResponse>();
+        WeakReference<?> call = closeCallWhileWaitingFor(renewal);
+        System.gc();
+        assertNull(call.get());
+        renewal.complete(LeaseKeepAliveResponse.getDefaultInstance());
+        assertEquals(0, pool.usedBytes());
+    }
+
+    private WeakReference<?> closeCallWhileWaitingFor(
+            CompletableFuture<LeaseKeepAliveResponse> renewal) {
+        var call = new RecordingObserver();
+        new KeepAliveStream(call, pool, id -> renewal)
+                .onNext(LeaseKeepAliveRequest.getDefaultInstance());
+        call.onCloseHandler.run();
+        return new WeakReference<>(call);
+    }
+
+    @Test
     void rejectionFollowsEarlierResponsesAndStopsLaterRenewals() throws InterruptedException {
         sendRequest(0);
         sendRequest(FORBIDDEN_LEASE_ID);
@@ -133,6 +154,7 @@ class KeepAliveStreamTest {
         final Semaphore demand = new Semaphore(0);
         volatile boolean ready = true;
         Runnable onReadyHandler;
+        Runnable onCloseHandler;
 
         @Override
         public void onNext(LeaseKeepAliveResponse response) {
@@ -171,6 +193,11 @@ class KeepAliveStreamTest {
 
         @Override
         public void setOnCancelHandler(Runnable handler) {}
+
+        @Override
+        public void setOnCloseHandler(Runnable handler) {
+            onCloseHandler = handler;
+        }
 
         @Override
         public void setCompression(String name) {}
