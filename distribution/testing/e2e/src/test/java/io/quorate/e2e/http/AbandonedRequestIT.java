@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -36,6 +37,7 @@ import java.util.Map;
 final class AbandonedRequestIT {
     private static final int KEY_BYTES = 150_000;
     private static final int CONNECTIONS = 20;
+    private static final int RST_STREAM = 3;
     private static final int PADDING_FIELDS = 10;
     private static final int PADDING_BYTES = 120;
 
@@ -91,7 +93,7 @@ final class AbandonedRequestIT {
         List<Socket> sockets = new ArrayList<>();
         for (int i = 0; i < CONNECTIONS; i++) {
             sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.clientPort()));
-            sockets.getLast().getOutputStream().write(http2Get("/readyz"));
+            sockets.getLast().getOutputStream().write(http2Request("GET", "/readyz"));
         }
         cluster.await(() -> usedBytes(server) >= bytes);
 
@@ -107,10 +109,26 @@ final class AbandonedRequestIT {
         cluster.await(() -> usedBytes(server) < bytes / 4.0);
     }
 
-    /** Returns the connection preface and a request, whose strings are all HPACK literals. */
-    private static byte[] http2Get(String path) {
+    @Test
+    void http2RequestIsReleasedIfItsResponsePrecedesItsBody() throws IOException {
+        for (int i = 0; i < CONNECTIONS; i++) {
+            try (var socket = new Socket(InetAddress.getLoopbackAddress(), member.clientPort())) {
+                socket.getOutputStream().write(http2Request("POST", "/health"));
+                var frames = new DataInputStream(socket.getInputStream());
+                for (int type = -1; type != RST_STREAM; ) {
+                    int lengthAndType = frames.readInt();
+                    type = lengthAndType & 0xff;
+                    frames.skipNBytes(5 + (lengthAndType >>> 8));
+                }
+            }
+        }
+        Cluster.await(() -> usedBytes() < KEY_BYTES, member::diagnostics);
+    }
+
+    /** Returns the connection preface and a request head. Only a GET request ends its stream. */
+    private static byte[] http2Request(String method, String path) {
         String fields =
-                field(":method", "GET")
+                field(":method", method)
                         + field(":scheme", "http")
                         + field(":authority", "localhost")
                         + field(":path", path)
@@ -118,12 +136,15 @@ final class AbandonedRequestIT {
         byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);
         ByteBuffer frames =
                 ByteBuffer.allocate(preface.length + 2 * 9 + fields.length()).put(preface);
-        // An empty SETTINGS frame, and HEADERS with END_STREAM and END_HEADERS.
+        // An empty SETTINGS frame, and HEADERS with END_HEADERS.
         frames.putInt(4).put((byte) 0).putInt(0);
-        frames.putInt(fields.length() << 8 | 1).put((byte) 5).putInt(1);
+        frames.putInt(fields.length() << 8 | 1)
+                .put((byte) (method.equals("GET") ? 5 : 4))
+                .putInt(1);
         return frames.put(fields.getBytes(US_ASCII)).array();
     }
 
+    /** Encodes an HPACK literal whose strings are shorter than 127 characters. */
     private static String field(String name, String value) {
         return "\0" + (char) name.length() + name + (char) value.length() + value;
     }

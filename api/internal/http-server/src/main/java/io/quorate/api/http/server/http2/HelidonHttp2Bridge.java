@@ -146,6 +146,8 @@ public final class HelidonHttp2Bridge extends SingleRequestContext implements Ht
      */
     private synchronized byte @Nullable [] nextBodyChunk() {
         while (bodyChunks.isEmpty() && !bodyEnded && !cancelled) {
+            // Helidon drains the body after the response, but a closed stream has no more events.
+            if (translator.isDone()) throw new CloseConnectionException("the response has ended");
             try {
                 wait();
             } catch (InterruptedException e) {

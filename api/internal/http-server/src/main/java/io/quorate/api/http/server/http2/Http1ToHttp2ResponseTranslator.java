@@ -67,6 +67,11 @@ final class Http1ToHttp2ResponseTranslator implements DataWriter {
         cancelled = true;
     }
 
+    /** Returns whether the response has ended. */
+    boolean isDone() {
+        return state == State.DONE;
+    }
+
     /** Ends the response after Helidon has finished writing, or resets it if it is incomplete. */
     void finish() {
         switch (state) {
