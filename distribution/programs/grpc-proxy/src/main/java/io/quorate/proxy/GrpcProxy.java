@@ -8,13 +8,18 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.TrafficListener;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.ListenSocket;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.metrics.MetricRegistry;
@@ -41,12 +46,14 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
@@ -73,9 +80,11 @@ public final class GrpcProxy implements AutoCloseable {
     private GrpcProxy(ProxyConfig config) {
         ProxyConfig.UpstreamConfig upstreamConfig = config.upstream();
         Namespace namespace = new Namespace(ByteString.copyFromUtf8(upstreamConfig.namespace()));
-        this.upstream = new Upstream(upstreamConfig.client(), upstreamConfig.syncInterval());
+        MemoryPool memory = config.listener().connections().memory().connections();
+        this.upstream =
+                new Upstream(upstreamConfig.client(), upstreamConfig.syncInterval(), memory);
         this.services = new ProxyServices(upstream, namespace);
-        this.watchCoalescer = new WatchCoalescer(upstream, namespace, metrics);
+        this.watchCoalescer = new WatchCoalescer(upstream, namespace, memory, metrics);
         this.leaseProxy = new LeaseKeepAliveProxy(upstream);
         this.registration =
                 new Registration(
@@ -175,14 +184,15 @@ public final class GrpcProxy implements AutoCloseable {
                         .toList();
         HttpRouting.Builder routing = HttpRouting.builder();
         httpEndpoints.addTo(routing);
+        ServerMemory memory = listenerConfig.connections().memory();
         int maxConnections =
                 FileDescriptors.connectionsPerListener(1 + listenerConfig.metrics().size());
         listeners.add(
-                HttpListener.start(
+                listen(
                         listenerConfig.listen(),
                         routing,
                         listenerConfig.tls(),
-                        false,
+                        memory,
                         serverBuilder -> {
                             serverBuilder.maxTcpConnections(maxConnections);
                             grpcEndpoint =
@@ -196,16 +206,32 @@ public final class GrpcProxy implements AutoCloseable {
             HttpRouting.Builder metricsRouting = HttpRouting.builder();
             httpEndpoints.addTo(metricsRouting);
             listeners.add(
-                    HttpListener.start(
+                    listen(
                             url,
                             metricsRouting,
                             listenerConfig.tls().map(TlsContexts::withClientAddressCheck),
-                            false,
+                            memory,
                             serverBuilder -> serverBuilder.maxTcpConnections(maxConnections)));
         }
         var fields = LogFields.of("address", address().hostPort());
         LOG.log(INFO, "listening for gRPC proxy client requests", fields);
         LOG.log(INFO, "started gRPC proxy", fields);
+    }
+
+    private static HttpListener listen(
+            MemberUrl url,
+            HttpRouting.Builder routing,
+            Optional<TlsContexts> tls,
+            ServerMemory memory,
+            Consumer<WebServerConfig.Builder> customizer) {
+        ListenSocket socket = ListenSocket.bind(url, false);
+        try {
+            return HttpListener.start(
+                    socket, routing, Optional.of(HttpHandler.NONE), tls, memory, customizer);
+        } catch (RuntimeException e) {
+            socket.close();
+            throw e;
+        }
     }
 
     /**

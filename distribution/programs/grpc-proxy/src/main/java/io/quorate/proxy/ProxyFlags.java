@@ -7,9 +7,11 @@ import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
@@ -286,6 +288,9 @@ final class ProxyFlags {
                 metricsUrls,
                 tls,
                 GrpcServerSettings.DEFAULTS
+                        .withMemory(
+                                new ServerMemory(
+                                        MemoryBudget.ofMaxHeap(), new ProxyRequestClassifier()))
                         .withMaxMessageBytes(MAX_REQUEST_BYTES)
                         .withMaxConcurrentStreams(maxConcurrentStreams())
                         .withKeepAlive(

@@ -28,7 +28,7 @@ import java.util.Map;
  * raw bytes, and the response and status are returned unchanged.
  */
 final class ProxyServices {
-    private static final List<ServiceDescriptor> SERVICES =
+    static final List<ServiceDescriptor> SERVICES =
             List.of(
                     KVGrpc.getServiceDescriptor(),
                     WatchGrpc.getServiceDescriptor(),

@@ -27,6 +27,10 @@ import java.util.concurrent.ThreadLocalRandom;
  * {@link #sendTask} runs without it: that task connects and sends, runs on one thread at a time,
  * and may block.
  *
+ * <p>The stream is charged to the memory budget until it is closed and that task has let go of it,
+ * which can be long after its clients have left. The charge cannot fail, because established
+ * watches may need a new stream; a full pool rejects new watches and calls instead.
+ *
  * @param <RespT> the parsed response type
  */
 public final class ReconnectingStream<RespT> {
@@ -54,6 +58,9 @@ public final class ReconnectingStream<RespT> {
             return false;
         }
 
+        /** Called before {@link #onDisconnected} if a message exceeded a size limit. */
+        default void onMessageTooLarge(String reason) {}
+
         /** Called when the connection is lost. Requests without a response must be resent. */
         void onDisconnected();
 
@@ -74,6 +81,12 @@ public final class ReconnectingStream<RespT> {
     /** How long the cluster may be without a leader before streams that require a leader fail. */
     private static final long MAX_LEADERLESS_NANOS = Duration.ofSeconds(3).toNanos();
 
+    /** Approximate size of a stream, its call and its handler, excluding the token. */
+    private static final int STREAM_BYTES = 4 << 10;
+
+    /** The token is held as a string, as metadata and in the encoded headers. */
+    private static final int TOKEN_COPIES = 3;
+
     private final Upstream upstream;
     private final MethodDescriptor<byte[], byte[]> method;
     private final CallerMetadata caller;
@@ -86,6 +99,7 @@ public final class ReconnectingStream<RespT> {
     private @Nullable Connection connection;
     private boolean paused;
     private boolean closed;
+    private long chargedBytes;
     private int consecutiveFailures;
     private long leaderlessSinceNanos;
 
@@ -111,6 +125,8 @@ public final class ReconnectingStream<RespT> {
         this.monitor = monitor;
         this.prefetch = prefetch;
         this.sendTask = new CoalescingTask(executor, this::connectAndSend);
+        this.chargedBytes = STREAM_BYTES + (long) TOKEN_COPIES * caller.token().length();
+        upstream.streamMemory().forceAcquire(chargedBytes);
     }
 
     public boolean isConnected() {
@@ -160,6 +176,10 @@ public final class ReconnectingStream<RespT> {
                 isNeeded = !closed && (currentConnection != null || handler.needsStream());
                 if (!isNeeded) {
                     connection = null;
+                }
+                if (closed) {
+                    upstream.streamMemory().release(chargedBytes);
+                    chargedBytes = 0;
                 }
             }
             if (!isNeeded) {
@@ -217,6 +237,12 @@ public final class ReconnectingStream<RespT> {
                     Level.INFO,
                     "lost stream to member; reconnecting to another member",
                     LogFields.of("method", method.getFullMethodName(), "error", status.toString()));
+        }
+        String reason = status.getDescription();
+        if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+                && reason != null
+                && reason.contains("larger than max")) {
+            handler.onMessageTooLarge(reason);
         }
         if (isPermanent(status)) {
             handler.onRejected(status);

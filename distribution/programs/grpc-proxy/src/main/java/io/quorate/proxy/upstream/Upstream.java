@@ -12,6 +12,7 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
@@ -66,14 +67,17 @@ public final class Upstream implements AutoCloseable {
     private static final long HEALTH_PROBE_TIMEOUT_SECONDS = 1;
 
     private final Client client;
+    private final MemoryPool streamMemory;
     private final Optional<Thread> syncThread;
 
     /**
      * Creates the client.
      *
      * @param syncInterval how often to refresh the endpoints from the member list; zero to disable
+     * @param streamMemory the pool that each {@link ReconnectingStream} is charged to
      */
-    public Upstream(ClientConfig config, Duration syncInterval) {
+    public Upstream(ClientConfig config, Duration syncInterval, MemoryPool streamMemory) {
+        this.streamMemory = streamMemory;
         this.client = Client.connect(config);
         this.syncThread =
                 syncInterval.isPositive()
@@ -87,6 +91,10 @@ public final class Upstream implements AutoCloseable {
     /** Returns the underlying client, for the proxy's own requests. */
     public Client client() {
         return client;
+    }
+
+    MemoryPool streamMemory() {
+        return streamMemory;
     }
 
     private void syncEndpoints(Duration interval) {

@@ -23,6 +23,9 @@ final class ClientWatch {
     /** The upstream watch that supplies the events, or null while the client is lagging. */
     @Nullable UpstreamWatch upstreamWatch;
 
+    /** The bytes that {@link WatchMemory} has charged for this watch. */
+    long chargedBytes;
+
     ClientWatch(ClientWatchStream stream, CoalescingKey key, boolean progressNotify, long id) {
         this.stream = stream;
         this.key = key;

@@ -1,5 +1,7 @@
 package io.quorate.proxy.watch;
 
+import com.google.protobuf.UnknownFieldSet;
+
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.proxy.upstream.CallerMetadata;
 
@@ -7,7 +9,7 @@ import io.quorate.proxy.upstream.CallerMetadata;
  * What client watches must have in common to share an upstream watch: the key range, filters,
  * {@code prev_kv}, fragmentation and the leader requirement.
  *
- * @param template the create request without its per-watch fields
+ * @param template the create request without its per-watch and unknown fields
  */
 record CoalescingKey(WatchCreateRequest template, boolean leaderRequired) {
     static CoalescingKey of(WatchCreateRequest request, CallerMetadata caller) {
@@ -16,6 +18,7 @@ record CoalescingKey(WatchCreateRequest template, boolean leaderRequired) {
                         .clearStartRevision()
                         .clearWatchId()
                         .clearProgressNotify()
+                        .setUnknownFields(UnknownFieldSet.getDefaultInstance())
                         .build(),
                 caller.leaderRequired());
     }

@@ -17,6 +17,7 @@ import io.quorate.proxy.watch.WatchCoalescer.ProgressRequest;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,6 +50,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
 
     /** Further progress requests are ignored, as a member ignores them while watches catch up. */
     private static final int MAX_PROGRESS_REQUESTS = 1 << 16;
+
+    /** Every member accepts a message of this size, whatever its {@code --max-request-bytes}. */
+    private static final int ALWAYS_ACCEPTED_BYTES = 500 << 10;
 
     final CallerMetadata caller;
     final Set<UpstreamWatch> upstreamWatches = new LinkedHashSet<>();
@@ -236,6 +240,19 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         if (!queuedProgressRequests.isEmpty()) {
             requestProgress();
         }
+    }
+
+    /** Rejects the largest pending watch, which would otherwise break every new connection. */
+    @Override
+    public void onMessageTooLarge(String reason) {
+        pendingCreates.stream()
+                .filter(watch -> watch.key.template().getSerializedSize() > ALWAYS_ACCEPTED_BYTES)
+                .max(Comparator.comparingInt(watch -> watch.key.template().getSerializedSize()))
+                .ifPresent(watch -> {
+                    if (upstreamWatches.remove(watch)) {
+                        coalescer.onCreateRejected(watch, coalescer.rejection(reason));
+                    }
+                });
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.quorate.proxy.watch;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.ResponseHeader;
@@ -69,6 +71,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     private final Upstream upstream;
     private final Namespace namespace;
+    private final WatchMemory memory;
     private final Map<CallerMetadata, UpstreamWatchStream> sharedStreams = new HashMap<>();
 
     /** Dedicated upstream streams of lagging clients. */
@@ -84,9 +87,11 @@ public final class WatchCoalescer implements AutoCloseable {
     private ResponseHeader latestHeader = ResponseHeader.getDefaultInstance();
     private boolean closed;
 
-    public WatchCoalescer(Upstream upstream, Namespace namespace, MetricRegistry metrics) {
+    public WatchCoalescer(
+            Upstream upstream, Namespace namespace, MemoryPool pool, MetricRegistry metrics) {
         this.upstream = upstream;
         this.namespace = namespace;
+        this.memory = new WatchMemory(pool);
         this.timer =
                 new ScheduledThreadPoolExecutor(
                         1, Thread.ofPlatform().daemon().name("watch-timer").factory());
@@ -156,24 +161,32 @@ public final class WatchCoalescer implements AutoCloseable {
         }
         long id = request.getWatchId();
         if (id != 0 && clientStream.watchers.containsKey(id)) {
-            clientStream.onCreateRejected(
-                    WatchResponse.newBuilder()
-                            .setHeader(latestHeader)
-                            .setWatchId(NO_WATCH_ID)
-                            .setCreated(true)
-                            .setCanceled(true)
-                            .setCancelReason(DUPLICATE_WATCH_ID_MESSAGE)
-                            .build());
+            clientStream.onCreateRejected(rejection(DUPLICATE_WATCH_ID_MESSAGE));
             return CompletableFuture.allOf();
         }
         CoalescingKey key =
                 CoalescingKey.of(namespace.translateWatchRequest(request), clientStream.caller);
+        ClientWatch watcher = new ClientWatch(clientStream, key, request.getProgressNotify(), id);
+        if (!memory.tryCharge(watcher)) {
+            clientStream.onCreateRejected(rejection(ServerMemory.OVERLOAD_MESSAGE));
+            return CompletableFuture.allOf();
+        }
         UpstreamWatch watch = new UpstreamWatch(key, request.getStartRevision());
-        clientStream.pendingCreate =
-                new ClientWatch(clientStream, key, request.getProgressNotify(), id);
-        watch.add(clientStream.pendingCreate);
+        clientStream.pendingCreate = watcher;
+        watch.add(watcher);
         sharedStreamFor(clientStream.caller).open(watch);
         return watch.creation;
+    }
+
+    /** Returns the response to a create request that the proxy rejects. */
+    WatchResponse rejection(String reason) {
+        return WatchResponse.newBuilder()
+                .setHeader(latestHeader)
+                .setWatchId(NO_WATCH_ID)
+                .setCreated(true)
+                .setCanceled(true)
+                .setCancelReason(reason)
+                .build();
     }
 
     synchronized void cancelWatch(ClientWatchStream clientStream, long id) {
@@ -246,6 +259,7 @@ public final class WatchCoalescer implements AutoCloseable {
         clientStream.watchers.clear();
         if (clientStream.pendingCreate != null) {
             detach(clientStream.pendingCreate);
+            clientStream.pendingCreate = null;
         }
         UpstreamWatchStream catchUpStream = catchUpStreams.remove(clientStream);
         if (catchUpStream != null) {
@@ -253,7 +267,9 @@ public final class WatchCoalescer implements AutoCloseable {
         }
     }
 
+    /** Ends a client watch. */
     private void detach(ClientWatch watcher) {
+        memory.release(watcher);
         UpstreamWatch watch = watcher.upstreamWatch;
         if (watch == null) {
             watcher.stream.laggingWatchers.remove(watcher);
@@ -318,6 +334,7 @@ public final class WatchCoalescer implements AutoCloseable {
         for (ClientWatch watcher : List.copyOf(watch.watchers)) {
             watch.remove(watcher);
             if (watcher == watcher.stream.pendingCreate) {
+                memory.release(watcher);
                 watcher.stream.onCreateRejected(response);
             } else if (isInvalidToken(response.getCancelReason())) {
                 // Fail the stream like a lost connection, so that the client authenticates again.
@@ -335,7 +352,8 @@ public final class WatchCoalescer implements AutoCloseable {
                 || reason.endsWith("user name is empty");
     }
 
-    private static void cancelWatcher(ClientWatch watcher, WatchResponse.Builder response) {
+    private void cancelWatcher(ClientWatch watcher, WatchResponse.Builder response) {
+        memory.release(watcher);
         watcher.stream.watchers.remove(watcher.id);
         watcher.stream.send(response.setWatchId(watcher.id).build());
     }

@@ -1,0 +1,38 @@
+package io.quorate.proxy;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Message;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.proto.ParsedSize;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Estimates the parsed size of requests, which can be many times their size on the wire. It finds
+ * their types by method name, because the cache also parses requests that are forwarded as bytes.
+ */
+final class ProxyRequestClassifier implements ServerMemory.RequestClassifier {
+    private final Map<String, Descriptor> requestTypes = new HashMap<>();
+
+    ProxyRequestClassifier() {
+        for (ServiceDescriptor service : ProxyServices.SERVICES) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                if (method.getRequestMarshaller()
+                                instanceof MethodDescriptor.PrototypeMarshaller<?> marshaller
+                        && marshaller.getMessagePrototype() instanceof Message prototype) {
+                    requestTypes.put(method.getFullMethodName(), prototype.getDescriptorForType());
+                }
+            }
+        }
+    }
+
+    @Override
+    public long parsedBytes(MethodDescriptor<?, ?> method, byte[] message) {
+        Descriptor type = requestTypes.get(method.getFullMethodName());
+        return type == null ? message.length : ParsedSize.estimate(type, message);
+    }
+}

@@ -1,0 +1,161 @@
+package io.quorate.proxy;
+
+import static io.quorate.proxy.TestWatchStream.keyRequest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.WatchGrpc;
+import io.quorate.api.proto.WatchRequest;
+import io.quorate.api.proto.WatchResponse;
+import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.RawMarshaller;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Tests that watches and upstream streams are charged to the proxy's memory budget. */
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class ProxyMemoryTest {
+    private static final String LARGE_KEY = "k".repeat(50_000);
+    private static final int TOKEN_BYTES = 20_000;
+
+    private final MemoryBudget budget = MemoryBudget.ofHeap(16 << 20);
+    private final MemoryPool pool = budget.connections();
+    private final TestMember member = new TestMember();
+    private final GrpcProxy proxy = startProxy();
+    private final Client client = TestMember.connectClient(proxy.address().text());
+
+    private GrpcProxy startProxy() {
+        ProxyConfig config = TestProxies.config(ClientConfig.of(member.openListener().endpoint()));
+        return GrpcProxy.start(
+                new ProxyConfig(
+                        new ProxyConfig.ListenerConfig(
+                                config.listener().listen(),
+                                List.of(),
+                                Optional.empty(),
+                                GrpcServerSettings.DEFAULTS.withMemory(new ServerMemory(budget)),
+                                false),
+                        config.upstream(),
+                        config.advertisedAddress(),
+                        config.registry()));
+    }
+
+    @AfterEach
+    void awaitRelease() {
+        TestMember.await("the memory is released", () -> pool.usedBytes() < TOKEN_BYTES);
+    }
+
+    @AfterAll
+    void stop() {
+        client.close();
+        proxy.close();
+        member.close();
+    }
+
+    @Test
+    void watchIsRejectedWhileOthersFillTheBudget() {
+        try (var stream = new TestWatchStream(client, member.revision())) {
+            WatchResponse response = stream.create(keyRequest(LARGE_KEY)).next();
+            for (long count = 1; !response.getCanceled(); count++) {
+                assertTrue(count * LARGE_KEY.length() < pool.capacityBytes(), "no limit");
+                response = stream.create(keyRequest(LARGE_KEY)).next();
+            }
+            assertTrue(response.getCreated());
+            assertEquals("etcdserver: too many requests", response.getCancelReason());
+
+            stream.cancel(0);
+            assertTrue(stream.next().getCanceled());
+            assertFalse(stream.create(keyRequest(LARGE_KEY)).next().getCanceled());
+        }
+    }
+
+    @Test
+    void watchIsReleasedWhenTheMemberRejectsIt() {
+        try (var stream = new TestWatchStream(client, member.revision())) {
+            stream.create(keyRequest(LARGE_KEY).setRangeEnd(ByteString.copyFromUtf8("a")));
+            assertTrue(stream.next().getCanceled());
+            TestMember.await("the watch is released", () -> pool.usedBytes() < LARGE_KEY.length());
+        }
+    }
+
+    @Test
+    void upstreamStreamIsChargedForAsLongAsItOutlivesItsClient() {
+        // The second client joins the watch of the first, and so keeps its upstream stream open.
+        ClientCall<WatchRequest, WatchResponse> first = watchWithToken("t".repeat(TOKEN_BYTES));
+        ClientCall<WatchRequest, WatchResponse> second = watchWithToken("");
+        long bytesWithClient = pool.usedBytes();
+        first.cancel("the client leaves", null);
+        TestMember.await(
+                "the call is released", () -> pool.usedBytes() < bytesWithClient - TOKEN_BYTES);
+
+        assertTrue(pool.usedBytes() > 2 * TOKEN_BYTES, "the upstream stream is not charged");
+        second.cancel("the client leaves", null);
+    }
+
+    @Test
+    void watchThatExceedsTheMembersMessageLimitDoesNotBlockOthers() {
+        try (GrpcProxy other =
+                        TestProxies.startWithNamespace(
+                                "n".repeat(200_000),
+                                ClientConfig.of(member.openListener().endpoint()));
+                Client otherClient = TestMember.connectClient(other.address().text());
+                var stream = new TestWatchStream(otherClient, member.revision())) {
+            // Only the namespace takes the key above the limit of 2 MiB.
+            WatchResponse response = stream.create(keyRequest("k".repeat(2_000_000))).next();
+            assertTrue(response.getCancelReason().contains("larger than max"), response::toString);
+            stream.create(keyRequest("k")).expect("0 created @0");
+        }
+    }
+
+    @Test
+    void forwardedRequestIsChargedItsParsedSize() {
+        var txn = TxnRequest.newBuilder();
+        for (int i = 0; i < 1000; i++) txn.addCompareBuilder();
+        byte[] message = txn.build().toByteArray();
+        var method = RawMarshaller.forMethod(KVGrpc.getTxnMethod());
+        assertTrue(
+                new ProxyRequestClassifier().parsedBytes(method, message) > 10L * message.length);
+    }
+
+    /** Opens a stream, and waits for the response to its create request. */
+    private ClientCall<WatchRequest, WatchResponse> watchWithToken(String token) {
+        var call = client.channel(null).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        var created = new CompletableFuture<WatchResponse>();
+        Metadata headers = new CallerMetadata(token, false, "").toMetadata();
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse response) {
+                        created.complete(response);
+                    }
+                },
+                headers);
+        call.request(1);
+        call.sendMessage(WatchRequest.newBuilder().setCreateRequest(keyRequest("k")).build());
+        assertEquals("", created.join().getCancelReason());
+        return call;
+    }
+}
