@@ -159,7 +159,7 @@ public final class Verifier {
                 progress.onProgress(SEGMENTS, (chain.point().index() - from) / (end - from + 1.0));
             }
             if (rangeStart.isEmpty() && unreadable.isEmpty()) {
-                problems.add("the latest revision is not restorable" + lastRestorable());
+                problems.add("the latest revision is not restorable");
             }
             endRange(chain);
         }
@@ -195,10 +195,6 @@ public final class Verifier {
     private void endRange(LogChain chain) {
         rangeStart.ifPresent(first -> ranges.add(new Range(first, chain.stamp())));
         rangeStart = Optional.empty();
-    }
-
-    private String lastRestorable() {
-        return "; the last restorable revision is " + ranges.getLast().lastRevision();
     }
 
     /** Accepts a snapshot without storing it. */
