@@ -76,7 +76,8 @@ final class RecordingResponseWriter implements HttpResponseWriter {
         ready = value;
     }
 
-    boolean isEnded() {
+    @Override
+    public boolean isEnded() {
         return ended.getCount() == 0;
     }
 

@@ -76,6 +76,11 @@ public interface HttpResponseWriter {
      */
     void write(byte[] bytes);
 
+    /** Returns whether the exchange has ended, so that further output is discarded. */
+    default boolean isEnded() {
+        return false;
+    }
+
     /** Completes a streaming response. */
     void end();
 

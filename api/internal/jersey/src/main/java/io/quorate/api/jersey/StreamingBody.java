@@ -1,8 +1,10 @@
 package io.quorate.api.jersey;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.HttpResponseWriter;
 
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /**
@@ -14,7 +16,8 @@ public interface StreamingBody extends AutoCloseable {
      * Writes the body, returning when it is complete. Runs on a dedicated thread, which is
      * interrupted if the client disconnects.
      *
-     * @param out sends a chunk immediately; blocks while the client applies backpressure
+     * @param out sends a chunk immediately; blocks while the client applies backpressure, and
+     *     throws {@link CancellationException} once the client has disconnected
      * @throws InterruptedException promptly after an interrupt
      */
     void write(Consumer<byte[]> out) throws InterruptedException;
@@ -28,11 +31,17 @@ public interface StreamingBody extends AutoCloseable {
      * response is aborted, so that the client cannot mistake it for a complete one.
      */
     default void writeAndEnd(HttpResponseWriter response) {
+        var fairYield = new FairYield();
         try (StreamingBody body = this) {
-            body.write(response::write);
+            body.write(chunk -> {
+                if (response.isEnded()) throw new CancellationException();
+                response.write(chunk);
+                fairYield.onResponseProgress(chunk.length);
+            });
         } catch (InterruptedException e) {
             // The client has disconnected.
         } catch (RuntimeException e) {
+            if (e instanceof CancellationException && response.isEnded()) return;
             System.getLogger("io.quorate.api.jersey")
                     .log(
                             System.Logger.Level.WARNING,

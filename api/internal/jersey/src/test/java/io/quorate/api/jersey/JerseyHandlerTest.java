@@ -89,6 +89,12 @@ class JerseyHandlerTest {
         }
 
         @GET
+        @Path("endless/body")
+        public Response endless() {
+            return Response.ok(new EndlessBody(events)).header("X-Early", "yes").build();
+        }
+
+        @GET
         public Response next() {
             return Response.ok(new SingleLineBody(events)).header("X-Early", "yes").build();
         }
@@ -103,6 +109,19 @@ class JerseyHandlerTest {
                 events.interrupted.countDown();
                 throw e;
             }
+        }
+
+        @Override
+        public void close() {
+            events.closed.countDown();
+        }
+    }
+
+    /** Never waits, and so never notices an interrupt. */
+    private record EndlessBody(EventSource events) implements StreamingBody {
+        @Override
+        public void write(Consumer<byte[]> out) {
+            while (true) out.accept(new byte[1024]);
         }
 
         @Override
@@ -248,6 +267,15 @@ class JerseyHandlerTest {
             assertEquals("200 yes", connection.readStatusAndHeader("X-Early"));
         }
         events.interrupted.await();
+        events.closed.await();
+    }
+
+    @Test
+    void disconnectStopsStreamingBodyThatNeverWaits() throws Exception {
+        try (RawConnection connection = new RawConnection()) {
+            connection.send("GET /items/endless/body", "");
+            assertEquals("200 yes", connection.readStatusAndHeader("X-Early"));
+        }
         events.closed.await();
     }
 }

@@ -369,6 +369,11 @@ final class PlainHttpStream
     }
 
     @Override
+    public synchronized boolean isEnded() {
+        return terminated;
+    }
+
+    @Override
     public void end() {
         if (pendingHead != null) {
             connection.writer().offer(outboundStream, null, null, pendingHead);

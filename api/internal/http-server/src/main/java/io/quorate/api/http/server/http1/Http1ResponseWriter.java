@@ -318,8 +318,8 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         outcome.complete(fullyWritten);
     }
 
-    /** Returns whether the response has completed or was aborted. */
-    boolean isEnded() {
+    @Override
+    public boolean isEnded() {
         return ended;
     }
 
