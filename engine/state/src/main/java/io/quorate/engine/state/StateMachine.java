@@ -35,6 +35,7 @@ import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.engine.state.mvcc.TxnPlan;
+import io.quorate.engine.state.mvcc.TxnScanLimit;
 import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.engine.state.watch.EventHistory;
 import io.quorate.engine.state.watch.WatchHub;
@@ -520,6 +521,18 @@ public final class StateMachine implements AutoCloseable {
         });
     }
 
+    /**
+     * Checks that a transaction would not occupy the apply thread for too long. Thread-safe.
+     *
+     * @throws EtcdException if it exceeds the {@link TxnScanLimit}
+     */
+    public void checkScanLimit(Command.Txn txn) {
+        read((index, _) -> {
+            TxnScanLimit.check(txn, index, store.sizeInUse());
+            return txn;
+        });
+    }
+
     /** Throws the errors that {@link #txn} would throw, without reading the ranges. */
     void checkRevisions(Command.Txn readOnlyTxn) {
         read((index, records) -> {
@@ -779,12 +792,12 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Checks a caller's permission for a read-only transaction, before {@link #txn}.
+     * Checks a caller's permission for a transaction, against the applied state.
      *
      * @throws EtcdException if the caller lacks permission
      */
-    public void requirePermission(Caller caller, Command.Txn readOnlyTxn) {
-        authorizer(caller).require(readOnlyTxn);
+    public void requirePermission(Caller caller, Command.Txn txn) {
+        authorizer(caller).require(txn);
     }
 
     private CommandAuthorizer authorizer(Caller caller) {

@@ -101,6 +101,9 @@ public enum EtcdError {
     TOO_MANY_GRANTS(3, "etcdserver: grants of one user or role exceed 8 MiB; revoke some first"),
     /** Not an etcd error: a v2 path that exceeds the limit on its length or depth. */
     PATH_TOO_LONG(3, "etcdserver: v2 path exceeds 8192 characters or 1000 segments; shorten it"),
+    /** Not an etcd error: a transaction that would block all writes for too long. */
+    TXN_SCANS_TOO_MUCH(
+            3, "etcdserver: txn scans too much data; split it, or use fewer or narrower ranges"),
     /** Not an etcd error: a string that UTF-8 cannot represent. */
     UNPAIRED_SURROGATE(3, "etcdserver: string contains an unpaired surrogate; send valid Unicode"),
     /** Not an etcd error: an admission plugin has rejected a write. */

@@ -33,6 +33,7 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.RevisionPins;
+import io.quorate.engine.state.mvcc.TxnScanLimit;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -163,6 +164,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         Command.Txn txn = Requests.txn(request);
         RequestValidator.check(txn, settings.maxTxnOps());
         if (!RequestValidator.isReadOnly(txn)) {
+            if (TxnScanLimit.needsCheck(txn)) checkScanLimit(txn, observer);
             return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));
         }
         awaitReadable(Requests.isSerializable(request));
@@ -173,6 +175,13 @@ public final class KvService extends KVGrpc.KVImplBase {
                         result.deferredRevision() == DeferredRange.NONE
                                 ? responses.txn(result)
                                 : streamer.readOnlyTxn(result, isCancelled));
+    }
+
+    /** The check is itself a scan, and reveals the size of ranges, so it needs permission. */
+    private void checkScanLimit(Command.Txn txn, StreamObserver<?> observer) {
+        CallTrace.awaitReadBarrier(node);
+        node.state().requirePermission(authenticator.currentCaller(), txn);
+        scans.run(UnaryCalls.cancellationCheck(observer), () -> node.state().checkScanLimit(txn));
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn, BooleanSupplier isCancelled) {

@@ -46,6 +46,17 @@ final class ScanExecutor {
         return mayScan(txn) ? await(isCancelled, read) : read.get();
     }
 
+    /** Runs a scan that has no result, and waits for it. */
+    void run(BooleanSupplier isCancelled, Runnable scan) {
+        var _ =
+                await(
+                        isCancelled,
+                        () -> {
+                            scan.run();
+                            return scan;
+                        });
+    }
+
     /** A sorted range is deferred before any key is visited, and is then scanned in slices. */
     private static boolean filtersKeys(RangeQuery query) {
         return query.rangeEnd().length > 0 && query.hasRevisionFilters() && !query.needsSort();

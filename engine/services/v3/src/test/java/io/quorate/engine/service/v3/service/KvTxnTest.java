@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.api.proto.Compare.CompareTarget.VALUE;
 import static io.quorate.engine.service.v3.TestRequests.ALL_KEYS;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
@@ -28,6 +29,8 @@ import io.quorate.engine.service.v3.config.ServiceSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.Collections;
 
@@ -296,5 +299,63 @@ class KvTxnTest {
         assertFalse(second.getSucceeded());
         assertEquals(createRevision + 1, second.getHeader().getRevision());
         assertEquals(bytes("2"), second.getResponses(0).getResponseRange().getKvs(0).getValue());
+    }
+
+    /** The store has 20 values of 1 MB, and 20,000 small keys that may have been deleted. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "value range",
+                "one value",
+                "version",
+                "delete",
+                "filter",
+                "past",
+                "deleted"
+            })
+    void txnThatScansTooMuchIsRejectedBeforeItIsProposed(String kind) {
+        for (int i = 0; i < 20; i++) server.kv.put(put("big" + i, "v".repeat(1_000_000)));
+        for (int batch = 0; batch < 160; batch++) {
+            TxnRequest.Builder puts = TxnRequest.newBuilder();
+            for (int i = 0; i < 125; i++) puts.addSuccess(op(put("k" + batch + "/" + i, "v")));
+            server.kv.txn(puts.build());
+        }
+        var deleteSmallKeys = delete("k").toBuilder().setRangeEnd(bytes("l")).build();
+        if (kind.equals("deleted")) server.kv.deleteRange(deleteSmallKeys);
+        RangeRequest.Builder read = get("k").toBuilder().setRangeEnd(bytes("l"));
+        Compare.Builder compare =
+                Compare.newBuilder().setKey(bytes("big0")).setResult(Compare.CompareResult.GREATER);
+        TxnRequest.Builder scan = TxnRequest.newBuilder();
+        switch (kind) {
+            case "value range" -> scan.addCompare(compare.setTarget(VALUE).setRangeEnd(bytes("c")));
+            case "one value" -> scan.addCompare(compare.setTarget(VALUE));
+            case "version" -> scan.addCompare(compare.setRangeEnd(bytes("l")));
+            case "delete" -> scan.addFailure(op(deleteSmallKeys));
+            case "filter" -> scan.addSuccess(op(read.setMaxModRevision(1).build()));
+            case "past" -> scan.addSuccess(op(read.setRevision(1).build()));
+            default -> scan.addSuccess(op(read.build()));
+        }
+        long committedIndex = server.node.committedIndex();
+
+        assertRejected(
+                INVALID_ARGUMENT,
+                "etcdserver: txn scans too much data; split it, or use fewer or narrower ranges",
+                () -> server.kv.txn(repeat(scan.build(), 40)));
+
+        assertEquals(committedIndex, server.node.committedIndex());
+        assertTrue(server.kv.txn(repeat(scan.build(), 3)).getSucceeded());
+        if (kind.equals("filter")) {
+            TxnRequest plainRead = txnOf(op(read.clearMaxModRevision().setLimit(1).build()));
+            assertTrue(server.kv.txn(repeat(plainRead, 40)).getSucceeded());
+        }
+    }
+
+    /** Returns a transaction with {@code count} nested ones, each with as many copies of a body. */
+    private static TxnRequest repeat(TxnRequest body, int count) {
+        TxnRequest.Builder nested = TxnRequest.newBuilder();
+        for (int i = 0; i < count; i++) nested.mergeFrom(body);
+        return TxnRequest.newBuilder()
+                .addAllSuccess(Collections.nCopies(count, op(nested.build())))
+                .build();
     }
 }
