@@ -140,6 +140,28 @@ final class ProxyMemoryTest {
                 new ProxyRequestClassifier().parsedBytes(method, message) > 10L * message.length);
     }
 
+    @Test
+    void eventsForClientsThatDoNotReadAreChargedAndReleased() {
+        int valueBytes = 400_000;
+        long baseRevision = member.revision();
+        for (int i = 0; i < 8; i++) {
+            client.kv().put("big", "v".repeat(valueBytes));
+        }
+        var call = client.channel(null).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        call.start(new ClientCall.Listener<>() {}, new Metadata());
+        var replay = keyRequest("big").setStartRevision(baseRevision + 1);
+        for (int i = 0; i < 20; i++) {
+            call.sendMessage(WatchRequest.newBuilder().setCreateRequest(replay).build());
+        }
+        TestMember.await("the events are charged", () -> pool.usedBytes() > 4L * valueBytes);
+        call.cancel("the client leaves", null);
+        awaitRelease();
+
+        try (var stream = new TestWatchStream(client, baseRevision)) {
+            assertEquals(8, stream.create(replay).nextRevisions(8).size());
+        }
+    }
+
     /** Opens a stream, and waits for the response to its create request. */
     private ClientCall<WatchRequest, WatchResponse> watchWithToken(String token) {
         var call = client.channel(null).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);

@@ -45,6 +45,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     private final CoalescingTask sendTask;
     private volatile boolean readyForRequest;
     private volatile boolean catchUpNeeded;
+    private volatile boolean ended;
 
     /** The status with which to close the stream, or null while it is open. */
     private volatile @Nullable Status closeStatus;
@@ -163,7 +164,8 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         return true;
     }
 
-    private void scheduleCatchUp() {
+    /** Calls {@link WatchCoalescer#catchUp} once the client has drained its queue. */
+    void scheduleCatchUp() {
         catchUpNeeded = true;
         sendTask.schedule();
     }
@@ -173,6 +175,7 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     }
 
     void send(SerializedWatchResponse response) {
+        coalescer.memory.retainEvents(response.events());
         queue.add(response);
         sendTask.schedule();
     }
@@ -185,6 +188,12 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
         sendTask.schedule();
     }
 
+    /** Releases the queued responses after the call has ended. */
+    void onEnded() {
+        ended = true;
+        sendTask.schedule();
+    }
+
     private void scheduleNextRead() {
         readyForRequest = true;
         sendTask.schedule();
@@ -193,6 +202,12 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
     // ---- sending
 
     private void send() {
+        if (ended) {
+            for (var response = queue.poll(); response != null; response = queue.poll()) {
+                coalescer.memory.releaseEvents(response.events());
+            }
+            return;
+        }
         if (closed) {
             return;
         }
@@ -216,11 +231,15 @@ final class ClientWatchStream extends ServerCall.Listener<WatchRequest> {
                 }
                 return;
             }
-            if (!headersSent) {
-                headersSent = true;
-                call.sendHeaders(new Metadata());
+            try {
+                if (!headersSent) {
+                    headersSent = true;
+                    call.sendHeaders(new Metadata());
+                }
+                call.sendMessage(response);
+            } finally {
+                coalescer.memory.releaseEvents(response.events());
             }
-            call.sendMessage(response);
         }
     }
 }

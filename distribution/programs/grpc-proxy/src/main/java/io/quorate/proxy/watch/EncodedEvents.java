@@ -6,11 +6,12 @@ import com.google.protobuf.WireFormat;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The serialized events of a watch response in revision order, each with its tag and length. They
  * are scanned once for their revisions, and the same bytes are then sent to every watcher.
- * Immutable.
+ * Immutable, except for the reference count.
  */
 public final class EncodedEvents {
     static final EncodedEvents NONE = new EncodedEvents(new byte[0], 0, 0);
@@ -20,6 +21,9 @@ public final class EncodedEvents {
 
     private static final int EVENT_KV_TAG = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final int KV_MOD_REVISION_TAG = 3 << 3 | WireFormat.WIRETYPE_VARINT;
+
+    /** The number of queued responses that hold these events; see {@link WatchMemory}. */
+    final AtomicInteger references = new AtomicInteger();
 
     private final byte[] bytes;
     private final long firstRevision;

@@ -69,9 +69,10 @@ public final class WatchCoalescer implements AutoCloseable {
     /** The watch ID of a response that applies to the whole stream or to no watch. */
     static final long NO_WATCH_ID = -1;
 
+    final WatchMemory memory;
+
     private final Upstream upstream;
     private final Namespace namespace;
-    private final WatchMemory memory;
     private final Map<CallerMetadata, UpstreamWatchStream> sharedStreams = new HashMap<>();
 
     /** Dedicated upstream streams of lagging clients. */
@@ -231,6 +232,9 @@ public final class WatchCoalescer implements AutoCloseable {
         if (!clientStreams.contains(clientStream)) {
             return;
         }
+        if (!catchUpStreams.containsKey(clientStream) && !memory.tryAddCatchUpStream()) {
+            return; // The next tick retries.
+        }
         UpstreamWatchStream stream =
                 catchUpStreams.computeIfAbsent(
                         clientStream,
@@ -255,6 +259,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     synchronized void close(ClientWatchStream clientStream) {
         clientStreams.remove(clientStream);
+        clientStream.onEnded();
         clientStream.watchers.values().forEach(this::detach);
         clientStream.watchers.clear();
         if (clientStream.pendingCreate != null) {
@@ -264,6 +269,7 @@ public final class WatchCoalescer implements AutoCloseable {
         UpstreamWatchStream catchUpStream = catchUpStreams.remove(clientStream);
         if (catchUpStream != null) {
             catchUpStream.close();
+            memory.removeCatchUpStream();
         }
     }
 
@@ -367,12 +373,13 @@ public final class WatchCoalescer implements AutoCloseable {
         List<Fragment> fragments = watch.fragments.stream().map(Fragment::of).toList();
         watch.fragments.clear();
         long lastRevision = response.events().lastRevision();
+        boolean hasRoom = memory.hasRoomForEvents();
         for (Iterator<ClientWatch> iterator = watch.watchers.iterator(); iterator.hasNext(); ) {
             ClientWatch watcher = iterator.next();
             if (watcher.nextRevision > lastRevision) {
                 continue;
             }
-            if (watch.stream.isCatchUpStream() || watcher.stream.hasCapacity()) {
+            if (watch.stream.isCatchUpStream() || (hasRoom && watcher.stream.hasCapacity())) {
                 fragments.forEach(fragment -> fragment.sendTo(watcher));
             } else {
                 watcher.nextRevision = watcher.resumeRevision();
@@ -559,10 +566,13 @@ public final class WatchCoalescer implements AutoCloseable {
     // ---- timer and shutdown
 
     private synchronized void tick() {
+        for (ClientWatchStream clientStream : clientStreams) {
+            if (!clientStream.laggingWatchers.isEmpty()) clientStream.scheduleCatchUp();
+        }
         for (UpstreamWatchStream stream : allUpstreamStreams()) {
             if (stream.upstreamWatches.isEmpty() && stream.markIdle()) {
                 sharedStreams.remove(stream.caller, stream);
-                catchUpStreams.values().remove(stream);
+                if (catchUpStreams.values().remove(stream)) memory.removeCatchUpStream();
                 stream.close();
             } else {
                 stream.tick();
@@ -582,6 +592,7 @@ public final class WatchCoalescer implements AutoCloseable {
         List.copyOf(clientStreams).forEach(clientStream -> clientStream.close(stoppingStatus()));
         allUpstreamStreams().forEach(UpstreamWatchStream::close);
         sharedStreams.clear();
+        catchUpStreams.keySet().forEach(clientStream -> memory.removeCatchUpStream());
         catchUpStreams.clear();
     }
 }

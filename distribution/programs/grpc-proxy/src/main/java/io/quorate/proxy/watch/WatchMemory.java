@@ -3,9 +3,17 @@ package io.quorate.proxy.watch;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.WatchCreateRequest;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 /**
  * Charges client watches to the connections pool. As on a member, they leave a quarter of it to
- * connections. Guarded by {@link WatchCoalescer}.
+ * connections.
+ *
+ * <p>Undelivered events are charged to the same pool, once for all clients that share them. They
+ * never wait for memory, because they can be read again: at the limit, their watches lag. The
+ * limits are high enough that the server then finds its memory low, and resets stalled streams.
+ *
+ * <p>The methods for events are thread-safe. The others are guarded by {@link WatchCoalescer}.
  */
 final class WatchMemory {
     /** Approximate size of a client watch and an upstream watch, excluding keys and filters. */
@@ -17,6 +25,14 @@ final class WatchMemory {
      */
     private static final int REQUEST_COPIES = 3;
 
+    /** Allowance for the responses that the transport buffers for a catch-up stream. */
+    private static final int CATCH_UP_STREAM_BYTES = 1 << 20;
+
+    // Limits of eventBytes, in percent of the pool. Catching up leaves room for current events.
+    private static final int CATCH_UP_PERCENT = 91;
+    private static final int EVENTS_PERCENT = 105;
+
+    private final AtomicLong eventBytes = new AtomicLong();
     private final MemoryPool pool;
     private long chargedBytes;
 
@@ -44,5 +60,46 @@ final class WatchMemory {
         pool.release(watcher.chargedBytes);
         chargedBytes -= watcher.chargedBytes;
         watcher.chargedBytes = 0;
+    }
+
+    /** Returns whether a shared upstream stream may queue more events. */
+    boolean hasRoomForEvents() {
+        return eventBytes.get() < pool.capacityBytes() / 100 * EVENTS_PERCENT;
+    }
+
+    /** Charges the events of a queued response, unless another response holds them. */
+    void retainEvents(EncodedEvents events) {
+        if (!events.isEmpty() && events.references.getAndIncrement() == 0) {
+            addEventBytes(events.bytes().length);
+        }
+    }
+
+    /** Reverses {@link #retainEvents}. */
+    void releaseEvents(EncodedEvents events) {
+        if (!events.isEmpty() && events.references.decrementAndGet() == 0) {
+            removeEventBytes(events.bytes().length);
+        }
+    }
+
+    /** Charges a new catch-up stream, and returns false if it has to wait. */
+    boolean tryAddCatchUpStream() {
+        if (eventBytes.get() >= pool.capacityBytes() / 100 * CATCH_UP_PERCENT) return false;
+        addEventBytes(CATCH_UP_STREAM_BYTES);
+        return true;
+    }
+
+    /** Reverses {@link #tryAddCatchUpStream}. */
+    void removeCatchUpStream() {
+        removeEventBytes(CATCH_UP_STREAM_BYTES);
+    }
+
+    private void addEventBytes(long bytes) {
+        eventBytes.addAndGet(bytes);
+        pool.forceAcquire(bytes);
+    }
+
+    private void removeEventBytes(long bytes) {
+        eventBytes.addAndGet(-bytes);
+        pool.release(bytes);
     }
 }
