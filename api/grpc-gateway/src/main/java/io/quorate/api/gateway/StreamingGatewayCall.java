@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
@@ -245,6 +246,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     private void runCallbacks() {
+        var fairYield = new FairYield();
         for (Event event = takeEvent(); event != Event.IDLE; event = takeEvent()) {
             try {
                 dispatch(event);
@@ -252,7 +254,12 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 closeAfterException(HandlerErrors.toStatus(gatewayMethod, failure));
             }
             if (event == Event.COMPLETE || event == Event.CANCEL) releaseRequestMemory.run();
+            if (event == Event.MESSAGE && hasPendingRequests()) fairYield.yieldIfDue();
         }
+    }
+
+    private synchronized boolean hasPendingRequests() {
+        return !pendingRequests.isEmpty();
     }
 
     private synchronized Event takeEvent() {

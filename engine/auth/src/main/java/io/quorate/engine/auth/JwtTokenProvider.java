@@ -5,6 +5,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import com.nimbusds.jose.JWSObject;
 import com.nimbusds.jose.Payload;
 
+import io.quorate.api.common.FairYield;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.command.Result;
@@ -137,6 +138,8 @@ final class JwtTokenProvider implements TokenProvider {
         if (!jws.getHeader().getAlgorithm().equals(keys.algorithm())) {
             throw new IllegalArgumentException("invalid signing method");
         }
+        // Verification can take milliseconds, and anyone can send a burst of invalid tokens.
+        FairYield.yieldAtLowPriority();
         if (!keys.verify(jws)) throw new IllegalArgumentException("token signature is invalid");
         Map<?, ?> claims = jws.getPayload().toJSONObject();
         if (claims == null) {

@@ -20,6 +20,7 @@ public final class FairYield {
     private static final long SLEEP_NANOS = 20_000;
 
     private static final ReentrantLock SLEEP_LOCK = new ReentrantLock(true);
+    private static final ReentrantLock LOW_PRIORITY_LOCK = new ReentrantLock(true);
 
     private static final long TIME_SLICE_NANOS = 2_000_000;
 
@@ -71,6 +72,22 @@ public final class FairYield {
             LockSupport.parkNanos(SLEEP_NANOS);
         } finally {
             SLEEP_LOCK.unlock();
+        }
+    }
+
+    /**
+     * Yields before milliseconds of work that thousands of small requests can ask for at once. Such
+     * callers wait in their own queue, so together they delay another thread's yield by one turn.
+     */
+    public static void yieldAtLowPriority() {
+        if (!Thread.currentThread().isVirtual()) {
+            return;
+        }
+        LOW_PRIORITY_LOCK.lock();
+        try {
+            yieldCarrier();
+        } finally {
+            LOW_PRIORITY_LOCK.unlock();
         }
     }
 }

@@ -6,7 +6,9 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongFunction;
 
 /**
@@ -27,9 +29,9 @@ public record CommandAuthorizer(
      */
     public void require(Command command) {
         switch (command) {
-            case Command.Put put -> checkPut(put);
+            case Command.Put put -> checkPut(put, new HashSet<>());
             case Command.DeleteRange delete -> checkDelete(delete);
-            case Command.Txn txn -> checkTxn(txn);
+            case Command.Txn txn -> checkTxn(txn, new HashSet<>());
             case Command.LeaseRevoke(long id) ->
                     auth.requireWriteOnKeys(caller, leaseKeys.apply(id));
             case AuthCommand authCommand -> checkAuthCommand(authCommand);
@@ -52,10 +54,13 @@ public record CommandAuthorizer(
         }
     }
 
-    private void checkPut(Command.Put put) {
+    /** Visits the keys of each lease only once per command, however many puts refer to it. */
+    private void checkPut(Command.Put put, Set<Long> checkedLeases) {
         auth.requireWrite(caller, put.key(), NO_RANGE_END);
         // Attaching a key to a lease requires the same permissions as revoking that lease.
-        if (put.lease() != 0) auth.requireWriteOnKeys(caller, leaseKeys.apply(put.lease()));
+        if (put.lease() != 0 && checkedLeases.add(put.lease())) {
+            auth.requireWriteOnKeys(caller, leaseKeys.apply(put.lease()));
+        }
         if (put.prevKv()) auth.requireRead(caller, put.key(), NO_RANGE_END);
     }
 
@@ -65,21 +70,21 @@ public record CommandAuthorizer(
     }
 
     /** Checks both branches, regardless of which one will run. */
-    private void checkTxn(Command.Txn txn) {
+    private void checkTxn(Command.Txn txn, Set<Long> checkedLeases) {
         for (Command.Compare compare : txn.compares()) {
             auth.requireRead(caller, compare.key(), compare.rangeEnd());
         }
-        checkOps(txn.success());
-        checkOps(txn.failure());
+        checkOps(txn.success(), checkedLeases);
+        checkOps(txn.failure(), checkedLeases);
     }
 
-    private void checkOps(List<Command.Op> ops) {
+    private void checkOps(List<Command.Op> ops, Set<Long> checkedLeases) {
         for (Command.Op op : ops) {
             switch (op) {
                 case Command.RangeOp(RangeQuery query) -> auth.requireRead(caller, query);
-                case Command.PutOp(Command.Put put) -> checkPut(put);
+                case Command.PutOp(Command.Put put) -> checkPut(put, checkedLeases);
                 case Command.DeleteRangeOp(Command.DeleteRange delete) -> checkDelete(delete);
-                case Command.TxnOp(Command.Txn txn) -> checkTxn(txn);
+                case Command.TxnOp(Command.Txn txn) -> checkTxn(txn, checkedLeases);
                 case Command.EmptyOp empty -> {}
             }
         }

@@ -10,7 +10,6 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -178,31 +177,46 @@ public final class RequestValidator {
             if (op instanceof Command.TxnOp(var txn)) addNestedWrites(writes, txn);
         }
         for (Command.Op op : branch) {
-            if (op instanceof Command.PutOp(var put)) writes.put(put.key(), Set.of());
+            if (op instanceof Command.PutOp(var put)) writes.put(put.key());
         }
         return writes;
     }
 
     private static void addNestedWrites(WriteSet writes, Command.Txn txn) {
-        WriteSet success = collectWrites(txn.success());
-        WriteSet failure = collectWrites(txn.failure());
-        for (byte[] key : success.puts) writes.put(key, Set.of());
+        WriteSet nested = collectWrites(txn.success());
         // Only one of the two branches runs, so both may put the same key.
-        for (byte[] key : failure.puts) writes.put(key, success.puts);
-        writes.addDeletes(success);
-        writes.addDeletes(failure);
+        nested.merge(collectWrites(txn.failure()));
+        if (writes.containsPutOf(nested)) throw EtcdError.DUPLICATE_KEY.exception();
+        writes.merge(nested);
     }
 
+    /**
+     * The writes of a branch. Operations on two sets iterate over the smaller one, so the cost of
+     * validation does not grow with the nesting depth.
+     */
     private static final class WriteSet {
-        final Set<byte[]> puts = new TreeSet<>(KEY_ORDER);
+        private TreeSet<byte[]> puts = new TreeSet<>(KEY_ORDER);
 
         /** Disjoint ranges, from start key to exclusive end. */
-        private final TreeMap<byte[], byte[]> deletes = new TreeMap<>(KEY_ORDER);
+        private TreeMap<byte[], byte[]> deletes = new TreeMap<>(KEY_ORDER);
 
-        void put(byte[] key, Set<byte[]> allowedDuplicates) {
-            boolean duplicate = puts.contains(key) && !allowedDuplicates.contains(key);
-            if (duplicate || isDeleted(key)) throw EtcdError.DUPLICATE_KEY.exception();
-            puts.add(key);
+        void put(byte[] key) {
+            if (isDeleted(key) || !puts.add(key)) throw EtcdError.DUPLICATE_KEY.exception();
+        }
+
+        /** Returns whether this set puts or deletes a key that the other one puts. */
+        boolean containsPutOf(WriteSet other) {
+            if (other.puts.size() <= puts.size() + deletes.size()) {
+                return other.puts.stream().anyMatch(key -> puts.contains(key) || isDeleted(key));
+            }
+            return puts.stream().anyMatch(other.puts::contains)
+                    || deletes.entrySet().stream()
+                            .anyMatch(range -> other.putsKeyIn(range.getKey(), range.getValue()));
+        }
+
+        private boolean putsKeyIn(byte[] from, byte[] to) {
+            byte[] first = puts.ceiling(from);
+            return first != null && KEY_ORDER.compare(first, to) < 0;
         }
 
         void delete(Command.DeleteRange delete) {
@@ -213,8 +227,21 @@ public final class RequestValidator {
             delete(delete.key(), end);
         }
 
-        void addDeletes(WriteSet other) {
-            other.deletes.forEach(this::delete);
+        /** Adds the writes of another set, which must not be used afterwards. */
+        void merge(WriteSet other) {
+            TreeSet<byte[]> addedPuts = other.puts;
+            if (addedPuts.size() > puts.size()) {
+                addedPuts = puts;
+                puts = other.puts;
+            }
+            puts.addAll(addedPuts);
+
+            TreeMap<byte[], byte[]> addedDeletes = other.deletes;
+            if (addedDeletes.size() > deletes.size()) {
+                addedDeletes = deletes;
+                deletes = other.deletes;
+            }
+            addedDeletes.forEach(this::delete);
         }
 
         private void delete(byte[] from, byte[] to) {

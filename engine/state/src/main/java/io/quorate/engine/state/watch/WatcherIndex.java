@@ -29,7 +29,12 @@ final class WatcherIndex {
      */
     private final Key lookupKey = new Key(new byte[0]);
 
-    private final SplittableRandom priorities = new SplittableRandom(1);
+    /**
+     * Unseeded, because a client that can predict the priorities can turn the tree into a list. The
+     * order of visits does not depend on them.
+     */
+    private final SplittableRandom priorities = new SplittableRandom();
+
     private @Nullable Node root;
     private int size;
 
@@ -162,8 +167,11 @@ final class WatcherIndex {
         return Arrays.compareUnsigned(a, b);
     }
 
-    /** A key with its cached hash code. Only the reusable lookup key is ever mutated. */
-    private static final class Key {
+    /**
+     * A key with its cached hash code. Only the reusable lookup key is ever mutated. It is
+     * comparable so that {@link HashMap} stays logarithmic if a client chooses colliding keys.
+     */
+    private static final class Key implements Comparable<Key> {
         private byte[] bytes;
         private int hash;
 
@@ -175,6 +183,11 @@ final class WatcherIndex {
             bytes = other;
             hash = Arrays.hashCode(other);
             return this;
+        }
+
+        @Override
+        public int compareTo(Key other) {
+            return Arrays.compareUnsigned(bytes, other.bytes);
         }
 
         @Override

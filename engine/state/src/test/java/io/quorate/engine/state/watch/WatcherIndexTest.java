@@ -8,11 +8,13 @@ import io.quorate.engine.state.index.KeyRange;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 
 class WatcherIndexTest {
     private static final long SEED =
@@ -41,6 +43,22 @@ class WatcherIndexTest {
         }
         while (!watchers.isEmpty()) removeRandomWatcher();
         index.visit(randomKey(), watcher -> assertEquals(null, watcher));
+    }
+
+    /** A priority for each range that a client could predict would overflow the stack here. */
+    @Test
+    void staysBalancedWhenRangesFollowAPseudorandomSequence() {
+        var sequence = new SplittableRandom(1);
+        for (int i = 0; i < 50_000; i++) {
+            // Flipping the sign bit makes the unsigned order of the keys the signed order.
+            byte[] key =
+                    ByteBuffer.allocate(4).putInt(sequence.nextInt() ^ Integer.MIN_VALUE).array();
+            WatchQuery query = WatchQuery.range(key, Requests.UNBOUNDED_RANGE_END, 0);
+            index.add(new Watcher(null, 1, query, KeyRange.of(key, query.rangeEnd())));
+        }
+        List<Watcher> visited = new ArrayList<>();
+        index.visit(new byte[] {-1, -1, -1, -1}, visited::add);
+        assertEquals(index.size(), visited.size());
     }
 
     private String seedMessage() {

@@ -8,6 +8,7 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
 import java.io.ByteArrayInputStream;
@@ -23,6 +24,8 @@ import java.io.UncheckedIOException;
  */
 public final class GrpcMessageCodec {
     public static final int PREFIX_BYTES = 5;
+
+    private static final int SMALL_MESSAGE_BYTES = 32 << 10;
 
     private GrpcMessageCodec() {}
 
@@ -54,19 +57,34 @@ public final class GrpcMessageCodec {
 
     /**
      * Returns the size of a compressed message after decompression, without retaining the result.
+     * Yields before it measures a large one: a small request can expand a thousandfold, so a burst
+     * of them would occupy the carriers for seconds.
      *
      * @throws StatusException as {@link #parse} does
      */
     public static int decompressedLength(byte[] bytes, Decompressor decompressor, int maxBytes)
+            throws StatusException {
+        long length = countDecompressed(bytes, decompressor, SMALL_MESSAGE_BYTES);
+        if (length > SMALL_MESSAGE_BYTES) {
+            // Starts over, so that a waiting thread holds no inflater.
+            FairYield.yieldAtLowPriority();
+            length = countDecompressed(bytes, decompressor, maxBytes);
+        }
+        if (length > maxBytes) throw tooLarge(maxBytes);
+        return (int) length;
+    }
+
+    /** Counts the decompressed bytes, and stops as soon as they exceed {@code limit}. */
+    private static long countDecompressed(byte[] bytes, Decompressor decompressor, int limit)
             throws StatusException {
         try (InputStream in = decompressor.decompress(new ByteArrayInputStream(bytes))) {
             byte[] scratch = new byte[4096];
             long length = 0;
             for (int count = in.read(scratch); count >= 0; count = in.read(scratch)) {
                 length += count;
-                if (length > maxBytes) throw tooLarge(maxBytes);
+                if (length > limit) break;
             }
-            return (int) length;
+            return length;
         } catch (IOException e) {
             throw decompressionFailed(e);
         }

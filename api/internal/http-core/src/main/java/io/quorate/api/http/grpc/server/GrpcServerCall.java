@@ -14,6 +14,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.http.grpc.GrpcHeaders;
 import io.quorate.api.http.grpc.GrpcMessageCodec;
 import io.quorate.api.http.grpc.MessageDeframer;
@@ -94,6 +95,9 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     /** Whether the reservation belongs to a delivered message, so that the next one must wait. */
     private volatile boolean reservationInUse;
 
+    /** The size of a message that has left the deframer, and may wait for its decompression. */
+    private volatile int compressedBytes;
+
     private final AtomicLong receivedBytes = new AtomicLong();
 
     // Confined to checkInputStalled().
@@ -173,7 +177,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private boolean chargeInput() {
         // Holds the deframer's monitor, so that an outdated size cannot overwrite a newer one.
         synchronized (deframer) {
-            return memory.setInputBytes(deframer.retainedBytes());
+            return memory.setInputBytes(deframer.retainedBytes() + compressedBytes);
         }
     }
 
@@ -342,9 +346,11 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public void run() {
         Context previousContext = context.attach();
+        var fairYield = new FairYield();
         try {
             for (Event event = takeEvent(); event != Event.IDLE; event = takeEvent()) {
                 dispatch(event);
+                if (event == Event.MESSAGE && deframer.hasMessage()) fairYield.yieldIfDue();
                 if (event == Event.FAIL || event == Event.CANCEL || event == Event.COMPLETE) {
                     memory.release();
                 }
@@ -502,9 +508,16 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                     .withDescription("grpc: compressed flag set with identity or empty encoding")
                     .asException();
         }
-        int length =
-                GrpcMessageCodec.decompressedLength(
-                        compressed, decompressor, connection.settings().maxMessageBytes());
+        int length;
+        compressedBytes = compressed.length;
+        try {
+            if (!chargeInput()) throw GrpcServerConnection.OVERLOADED.asException();
+            int maxBytes = connection.settings().maxMessageBytes();
+            length = GrpcMessageCodec.decompressedLength(compressed, decompressor, maxBytes);
+        } finally {
+            compressedBytes = 0;
+            chargeInput();
+        }
         reserve((long) REQUEST_COPIES * length + FIELD_ALLOWANCE_BYTES, compressed.length);
         return GrpcMessageCodec.decompress(compressed, decompressor, length);
     }

@@ -3,6 +3,7 @@ package io.quorate.api.http.server.helidon;
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.HelidonSocket;
 import io.helidon.common.socket.PeerInfo;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.StallDetector;
 
@@ -44,6 +45,12 @@ public final class ClientSocket implements HelidonSocket {
     /** The size up to which the parts of a Helidon buffer are copied into a single write. */
     private static final int MAX_GATHERED_BYTES = 8 << 10;
 
+    /** The processing time after which the reader starts to check whether it will block. */
+    private static final long BACKLOG_CHECK_NANOS = 500_000;
+
+    private static final long MAX_INTERVAL_NANOS = 1_000_000;
+    private static final long TIME_SLICE_NANOS = 5_000_000;
+
     private static final AtomicLong NEXT_ID = new AtomicLong();
 
     private final long id = NEXT_ID.incrementAndGet();
@@ -65,6 +72,8 @@ public final class ClientSocket implements HelidonSocket {
     private final byte[] idleBuffer = new byte[IDLE_READ_BYTES];
     private byte @Nullable [] unreadBytes;
     private boolean peeked;
+    private long lastReadNanos = System.nanoTime();
+    private long processingNanos;
 
     // Confined to checkStalled().
     private final StallDetector readStall = new StallDetector();
@@ -124,7 +133,9 @@ public final class ClientSocket implements HelidonSocket {
 
     /** Blocks on the small buffer, and then adds whatever else has arrived. */
     byte @Nullable [] readFromChannel() throws IOException {
+        yieldIfBacklogged();
         int count = peeked ? 1 : in.read(idleBuffer);
+        lastReadNanos = System.nanoTime();
         peeked = false;
         if (count < 0) return null;
         int more = count < IDLE_READ_BYTES ? 0 : Math.min(in.available(), MAX_READ_BYTES - count);
@@ -132,6 +143,22 @@ public final class ClientSocket implements HelidonSocket {
         if (in.readNBytes(bytes, count, more) < more) return null;
         bytesRead.addAndGet(bytes.length);
         return bytes;
+    }
+
+    /**
+     * Gives up the carrier if the client sends so fast that reads do not block. Only the time
+     * between reads counts, so a connection that keeps up with its client does not yield.
+     */
+    private void yieldIfBacklogged() throws IOException {
+        // The thread may also have been blocked, so one long interval does not end a slice.
+        processingNanos += Math.min(System.nanoTime() - lastReadNanos, MAX_INTERVAL_NANOS);
+        if (processingNanos < BACKLOG_CHECK_NANOS) return;
+        if (in.available() == 0) {
+            processingNanos = 0;
+        } else if (processingNanos >= TIME_SLICE_NANOS) {
+            processingNanos = 0;
+            FairYield.yieldCarrier();
+        }
     }
 
     /** Deprecated for removal in Helidon, which reads through {@link #get}. */

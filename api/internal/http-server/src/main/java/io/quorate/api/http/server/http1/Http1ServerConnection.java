@@ -6,6 +6,7 @@ import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
+import io.quorate.api.common.FairYield;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
@@ -102,8 +103,11 @@ public final class Http1ServerConnection implements ServerConnection {
             socket.setHeldInputBytes(this::heldInputBytes);
         }
         try {
+            var fairYield = new FairYield();
             while (serveNextRequest(limit)) {
                 lastActivityNanos = System.nanoTime();
+                // One read can return a thousand pipelined requests.
+                if (input.available() > 0) fairYield.yieldIfDue();
             }
         } catch (BadRequestException e) {
             Http1ResponseWriter currentResponse = response.get();
