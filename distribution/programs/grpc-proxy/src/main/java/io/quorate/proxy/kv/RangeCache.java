@@ -34,13 +34,17 @@ import java.util.function.LongSupplier;
  * one minute.
  *
  * <p>Requests with an auth token bypass the cache, because users have different read permissions.
- * Thread-safe.
+ * So do large requests and those with unknown fields, to bound its memory. Thread-safe.
  */
 public final class RangeCache {
     private static final int MAX_ENTRIES = 2048;
-    private static final long MAX_TOTAL_BYTES = 64 << 20;
+    private static final long MAX_TOTAL_BYTES =
+            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
     private static final int MAX_RESPONSE_BYTES = 1 << 20;
     private static final long MAX_AGE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** Requests are the keys of the cache, and do not count toward its total size. */
+    private static final int MAX_REQUEST_BYTES = 1 << 10;
 
     private final LongSupplier nanoClock;
     private final Counter hits;
@@ -93,10 +97,13 @@ public final class RangeCache {
     /** Decorates the Range RPC with the cache. */
     public UnaryCall cacheReads(UnaryCall next) {
         return (message, caller) -> {
-            if (!caller.token().isEmpty()) {
+            if (!caller.token().isEmpty() || message.length > MAX_REQUEST_BYTES) {
                 return next.invoke(message, caller);
             }
             RangeRequest request = MessageTranslation.parse(RangeRequest.parser(), message);
+            if (!request.getUnknownFields().asMap().isEmpty()) {
+                return next.invoke(message, caller);
+            }
             RangeRequest cacheKey = request.toBuilder().setSerializable(true).build();
             if (request.getSerializable()) {
                 byte[] cachedResponse = getCachedResponse(cacheKey);

@@ -62,6 +62,12 @@ final class RangeCacheTest {
     }
 
     @Test
+    void largeRequestIsNotCached() {
+        assertEquals("response 1", readSerializable(keyRequest("k".repeat(2000))));
+        assertEquals("response 2", readSerializable(keyRequest("k".repeat(2000))));
+    }
+
+    @Test
     void writesInvalidateOverlappingEntries() {
         readSerializable(keyRequest("a"));
         readSerializable(keyRequest("b"));
