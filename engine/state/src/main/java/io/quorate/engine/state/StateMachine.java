@@ -35,7 +35,7 @@ import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.engine.state.mvcc.TxnPlan;
-import io.quorate.engine.state.mvcc.TxnScanLimit;
+import io.quorate.engine.state.mvcc.TxnScanEstimate;
 import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.engine.state.watch.EventHistory;
 import io.quorate.engine.state.watch.WatchHub;
@@ -522,15 +522,12 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Checks that a transaction would not occupy the apply thread for too long. Thread-safe.
+     * Estimates what a transaction would scan if it were applied now. Thread-safe.
      *
-     * @throws EtcdException if it exceeds the {@link TxnScanLimit}
+     * @param limitBytes as for {@link TxnScanEstimate#of}
      */
-    public void checkScanLimit(Command.Txn txn) {
-        read((index, _) -> {
-            TxnScanLimit.check(txn, index, store.sizeInUse());
-            return txn;
-        });
+    public TxnScanEstimate estimateScan(Command.Txn txn, long limitBytes) {
+        return seqLock.read(() -> TxnScanEstimate.of(txn, snapshot, limitBytes));
     }
 
     /** Throws the errors that {@link #txn} would throw, without reading the ranges. */

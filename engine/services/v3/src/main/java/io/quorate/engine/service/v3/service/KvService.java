@@ -33,8 +33,8 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.RevisionPins;
-import io.quorate.engine.state.mvcc.TxnScanLimit;
 
+import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -45,6 +45,8 @@ import java.util.function.Supplier;
  * result to a response. The semantics are defined entirely by the state machine.
  */
 public final class KvService extends KVGrpc.KVImplBase {
+    private static final Duration MAX_THROTTLE_WAIT = Duration.ofSeconds(5);
+
     private final Node node;
     private final AuthInterceptor authenticator;
     private final ServiceSettings settings;
@@ -52,6 +54,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     private final ResponseStreamer streamer;
     private final ReadMetrics readMetrics;
     private final ScanExecutor scans = new ScanExecutor(Runtime.getRuntime().availableProcessors());
+    private final TxnThrottle txnThrottle;
 
     public KvService(
             Node node,
@@ -66,6 +69,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         this.responses = responses;
         this.streamer = streamer;
         this.readMetrics = readMetrics;
+        this.txnThrottle = new TxnThrottle(node, scans, MAX_THROTTLE_WAIT);
     }
 
     @Override
@@ -164,7 +168,6 @@ public final class KvService extends KVGrpc.KVImplBase {
         Command.Txn txn = Requests.txn(request);
         RequestValidator.check(txn, settings.maxTxnOps());
         if (!RequestValidator.isReadOnly(txn)) {
-            if (TxnScanLimit.needsCheck(txn)) checkScanLimit(txn, observer);
             return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));
         }
         awaitReadable(Requests.isSerializable(request));
@@ -175,13 +178,6 @@ public final class KvService extends KVGrpc.KVImplBase {
                         result.deferredRevision() == DeferredRange.NONE
                                 ? responses.txn(result)
                                 : streamer.readOnlyTxn(result, isCancelled));
-    }
-
-    /** The check is itself a scan, and reveals the size of ranges, so it needs permission. */
-    private void checkScanLimit(Command.Txn txn, StreamObserver<?> observer) {
-        CallTrace.awaitReadBarrier(node);
-        node.state().requirePermission(authenticator.currentCaller(), txn);
-        scans.run(UnaryCalls.cancellationCheck(observer), () -> node.state().checkScanLimit(txn));
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn, BooleanSupplier isCancelled) {
@@ -200,7 +196,8 @@ public final class KvService extends KVGrpc.KVImplBase {
             Command command, StreamObserver<?> observer, Function<Result, Object> toMessage) {
         RevisionPins.Pin pin = node.state().pinReadableRevisions();
         try (pin) {
-            Result result = propose(command);
+            Result result =
+                    command instanceof Command.Txn txn ? propose(txn, observer) : propose(command);
             return result.deferredRevision() == DeferredRange.NONE
                     ? toMessage.apply(result)
                     : streamer.applied(result, UnaryCalls.cancellationCheck(observer));
@@ -213,6 +210,15 @@ public final class KvService extends KVGrpc.KVImplBase {
             node.state().whenCompacted(compact.revision()).join();
         }
         return result;
+    }
+
+    private Result propose(Command.Txn txn, StreamObserver<?> observer) {
+        Caller caller = authenticator.currentCaller();
+        return txnThrottle.propose(
+                txn,
+                caller,
+                UnaryCalls.cancellationCheck(observer),
+                () -> CallTrace.propose(node, txn, caller));
     }
 
     private Result propose(Command command) {

@@ -46,17 +46,6 @@ final class ScanExecutor {
         return mayScan(txn) ? await(isCancelled, read) : read.get();
     }
 
-    /** Runs a scan that has no result, and waits for it. */
-    void run(BooleanSupplier isCancelled, Runnable scan) {
-        var _ =
-                await(
-                        isCancelled,
-                        () -> {
-                            scan.run();
-                            return scan;
-                        });
-    }
-
     /** A sorted range is deferred before any key is visited, and is then scanned in slices. */
     private static boolean filtersKeys(RangeQuery query) {
         return query.rangeEnd().length > 0 && query.hasRevisionFilters() && !query.needsSort();
@@ -78,7 +67,8 @@ final class ScanExecutor {
                 && (filtersKeys(query) || (query.rangeEnd().length > 0 && query.revision() > 0));
     }
 
-    private <T> T await(BooleanSupplier isCancelled, Supplier<T> read) {
+    /** Runs a scan and waits for it, unless it is cancelled before its turn. */
+    <T> T await(BooleanSupplier isCancelled, Supplier<T> read) {
         Supplier<T> unlessCancelled =
                 () -> {
                     if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();

@@ -1,0 +1,93 @@
+package io.quorate.engine.service.v3.service;
+
+import io.quorate.engine.node.Node;
+import io.quorate.engine.service.v3.tracing.CallTrace;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.mvcc.TxnScanEstimate;
+
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Limits the data that proposed transactions scan on the apply thread. Thread-safe.
+ *
+ * <p>A small request can scan the whole store thousands of times, and a burst of requests can do
+ * the same. That would stop all writes on every member, and again at each replay. The limits, which
+ * etcd does not have, apply before the proposal, so the result of an entry does not depend on them.
+ */
+final class TxnThrottle {
+    /** A transaction that scans less is not throttled. */
+    private static final int NEGLIGIBLE_BYTES = 64 << 10;
+
+    /** An estimate up to this size is quick enough for a carrier thread. */
+    private static final int SMALL_BYTES = 4 << 20;
+
+    /** What the pending transactions may scan together. A larger one runs alone. */
+    private static final int MAX_PENDING_BYTES = 64 << 20;
+
+    /** What one transaction may scan in addition to the size of the store. */
+    private static final long MAX_EXTRA_BYTES = 1L << 30;
+
+    private final Node node;
+    private final ScanExecutor scans;
+    private final Duration maxWait;
+    private final Semaphore pendingBytes = new Semaphore(MAX_PENDING_BYTES, /* fair= */ true);
+
+    TxnThrottle(Node node, ScanExecutor scans, Duration maxWait) {
+        this.node = node;
+        this.scans = scans;
+        this.maxWait = maxWait;
+    }
+
+    /**
+     * Waits until a transaction may be proposed, and then runs the proposal.
+     *
+     * @throws EtcdException TXN_SCANS_TOO_MUCH if it has several scans that exceed the size of the
+     *     store by 1 GiB, or OVERLOADED if other transactions keep it waiting for too long
+     */
+    <T> T propose(
+            Command.Txn txn, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
+        long bytes = node.state().estimateScan(txn, SMALL_BYTES).bytes();
+        if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
+        boolean isLarge = bytes > SMALL_BYTES;
+        if (isLarge) bytes = estimateLarge(txn, caller, isCancelled);
+        int permits = (int) Math.min(bytes, MAX_PENDING_BYTES);
+        acquire(permits);
+        try {
+            // An earlier transaction releases its permits when it times out, even if it still runs.
+            if (isLarge) CallTrace.awaitReadBarrier(node);
+            if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
+            return proposal.get();
+        } finally {
+            pendingBytes.release(permits);
+        }
+    }
+
+    /** The estimate is itself a scan, and reveals the size of ranges, so it needs permission. */
+    private long estimateLarge(Command.Txn txn, Caller caller, BooleanSupplier isCancelled) {
+        CallTrace.awaitReadBarrier(node);
+        node.state().requirePermission(caller, txn);
+        long limit = node.state().sizeInUse() + MAX_EXTRA_BYTES;
+        TxnScanEstimate estimate =
+                scans.await(isCancelled, () -> node.state().estimateScan(txn, limit));
+        if (estimate.bytes() > limit && estimate.scans() > 1) {
+            throw EtcdError.TXN_SCANS_TOO_MUCH.exception();
+        }
+        return estimate.bytes();
+    }
+
+    private void acquire(int permits) {
+        try {
+            if (pendingBytes.tryAcquire(permits, maxWait.toNanos(), TimeUnit.NANOSECONDS)) return;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw EtcdError.OVERLOADED.exception();
+    }
+}

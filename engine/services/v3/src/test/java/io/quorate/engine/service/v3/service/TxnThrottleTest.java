@@ -1,0 +1,87 @@
+package io.quorate.engine.service.v3.service;
+
+import static io.quorate.engine.service.v3.TestRequests.bytes;
+import static io.quorate.engine.service.v3.TestRequests.put;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.config.ServiceSettings;
+import io.quorate.engine.service.v3.convert.Requests;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.function.Supplier;
+
+/** A transaction is pending while its proposal runs, so the tests nest their proposals. */
+final class TxnThrottleTest {
+    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TxnThrottle throttle =
+            new TxnThrottle(server.node, new ScanExecutor(1), Duration.ZERO);
+
+    @BeforeEach
+    void putLargeValue() {
+        server.kv.put(put("k", "v".repeat(1 << 20)));
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    @Test
+    void largeScanRunsAloneButDoesNotDelayOrdinaryTransactions() {
+        assertEquals("done", propose(100, () -> propose(0, () -> "done")));
+        assertOverloaded(() -> propose(100, () -> propose(100, () -> "done")));
+        assertOverloaded(() -> propose(100, () -> propose(1, () -> "done")));
+        assertEquals("done", propose(100, () -> "done"));
+    }
+
+    @Test
+    void smallerScansShareTheLimit() {
+        assertEquals("done", propose(30, () -> propose(30, () -> propose(3, () -> "done"))));
+        assertOverloaded(() -> propose(31, () -> propose(31, () -> propose(3, () -> "done"))));
+    }
+
+    @Test
+    void cancelledTransactionIsNotProposed() {
+        Command.Txn txn = scanning(1);
+        EtcdException failure =
+                assertThrows(
+                        EtcdException.class,
+                        () -> throttle.propose(txn, Caller.ANONYMOUS, () -> true, () -> "done"));
+        assertEquals(EtcdError.CANCELED, failure.error());
+    }
+
+    private String propose(int mebibytes, Supplier<String> proposal) {
+        return throttle.propose(scanning(mebibytes), Caller.ANONYMOUS, () -> false, proposal);
+    }
+
+    private static Command.Txn scanning(int mebibytes) {
+        Compare compare =
+                Compare.newBuilder()
+                        .setKey(bytes("k"))
+                        .setTarget(Compare.CompareTarget.VALUE)
+                        .build();
+        return Requests.txn(
+                TxnRequest.newBuilder()
+                        .addAllCompare(Collections.nCopies(mebibytes, compare))
+                        .build());
+    }
+
+    private static void assertOverloaded(Runnable proposals) {
+        assertEquals(
+                EtcdError.OVERLOADED, assertThrows(EtcdException.class, proposals::run).error());
+    }
+}
