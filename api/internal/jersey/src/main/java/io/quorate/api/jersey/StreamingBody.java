@@ -36,7 +36,8 @@ public interface StreamingBody extends AutoCloseable {
             body.write(chunk -> {
                 if (response.isEnded()) throw new CancellationException();
                 response.write(chunk);
-                fairYield.onResponseProgress(chunk.length);
+                // A small chunk is an event that the body has waited for, not part of a long run.
+                if (chunk.length > 8 << 10) fairYield.onResponseProgress(chunk.length);
             });
         } catch (InterruptedException e) {
             // The client has disconnected.

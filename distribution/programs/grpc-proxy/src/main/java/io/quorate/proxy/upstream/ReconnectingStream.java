@@ -27,7 +27,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * {@link #sendTask} runs without it: that task connects and sends, runs on one thread at a time,
  * and may block.
  *
- * <p>The stream is charged to the memory budget until it is closed and that task has let go of it,
+ * <p>The stream is charged to the memory budget until it is closed and that task has released it,
  * which can be long after its clients have left. The charge cannot fail, because established
  * watches may need a new stream; a full pool rejects new watches and calls instead.
  *

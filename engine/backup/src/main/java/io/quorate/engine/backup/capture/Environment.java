@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
  * @param nanoTime a monotonic clock, for timeouts
  * @param wallClock the time of day, for names and retention
  * @param random chooses IDs and staggers takeovers
- * @param background runs snapshot uploads and retention, without delaying each other
+ * @param background runs snapshot uploads, scans and retention, without delaying each other
  * @param onFailure receives each failure, on any thread
  */
 record Environment(

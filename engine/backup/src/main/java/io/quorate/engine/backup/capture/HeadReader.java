@@ -31,7 +31,7 @@ final class HeadReader {
         hasAllParts.clear();
     }
 
-    /** Stops counting on a generation's snapshot, and on earlier ones, to restore the end. */
+    /** Marks a generation's snapshot, and earlier ones, as unusable for restoring the end. */
     void onMissingSegment(Generation generation) {
         withMissingSegment = Optional.of(generation);
     }

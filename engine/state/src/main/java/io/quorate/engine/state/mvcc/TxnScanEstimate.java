@@ -13,14 +13,18 @@ public final class TxnScanEstimate {
     /** Visiting a key in the index takes about as long as reading this many bytes of values. */
     private static final int BYTES_PER_KEY = 128;
 
+    /** The minimum for a range, which concurrent writes may fill after the estimate. */
+    private static final int BYTES_PER_RANGE = 1024;
+
     /** More keys than the ranges of a transaction read before they are deferred. */
     private static final int INLINE_KEYS = 256;
 
     private final long limitBytes;
     private long bytes;
     private int scans;
+    private long puts;
     private int remainingInlineKeys = INLINE_KEYS;
-    private boolean hasDeletedRange;
+    private boolean hasDeletion;
 
     private TxnScanEstimate(long limitBytes) {
         this.limitBytes = limitBytes;
@@ -61,19 +65,24 @@ public final class TxnScanEstimate {
     private void add(Command.Op op, KeyIndex.Node root) {
         if (op instanceof Command.TxnOp(var nested)) {
             add(nested, root);
+        } else if (op instanceof Command.PutOp) {
+            puts++;
         } else if (op instanceof Command.RangeOp(var query) && query.rangeEnd().length > 0) {
             addRead(query, root);
-        } else if (op instanceof Command.DeleteRangeOp(var delete)
-                && delete.rangeEnd().length > 0) {
-            addScan(KeyRange.of(delete.key(), delete.rangeEnd()), false, root);
-            hasDeletedRange = true;
+        } else if (op instanceof Command.DeleteRangeOp(var delete)) {
+            if (delete.rangeEnd().length > 0) {
+                addScan(KeyRange.of(delete.key(), delete.rangeEnd()), false, root);
+            }
+            hasDeletion = true;
         }
     }
 
     /** A plain range is deferred after a few keys, but must first pass the deleted ones. */
     private void addRead(RangeQuery query, KeyIndex.Node root) {
+        // These are only counted on the apply thread, in logarithmic time.
+        if ((query.needsSort() || query.countOnly()) && query.revision() <= 0) return;
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
-        if (query.hasRevisionFilters() || query.revision() > 0 || hasDeletedRange) {
+        if (query.hasRevisionFilters() || query.revision() > 0 || hasDeletion) {
             addScan(range, false, root);
             return;
         }
@@ -88,6 +97,8 @@ public final class TxnScanEstimate {
 
     private void addScan(KeyRange range, boolean readsValues, KeyIndex.Node root) {
         scans++;
+        // The earlier puts of the transaction are not in the index yet, and may be in the range.
+        if (!range.single()) bytes += BYTES_PER_RANGE + puts * BYTES_PER_KEY;
         range.ascend(root, entry -> addKey(readsValues ? entry.recordBytes() : entry.key.length));
     }
 

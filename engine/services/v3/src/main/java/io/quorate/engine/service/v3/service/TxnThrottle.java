@@ -25,10 +25,10 @@ final class TxnThrottle {
     /** A transaction that scans less is not throttled. */
     private static final int NEGLIGIBLE_BYTES = 64 << 10;
 
-    /** An estimate up to this size is quick enough for a carrier thread. */
+    /** A larger transaction runs alone, and its estimate is too slow for a carrier thread. */
     private static final int SMALL_BYTES = 4 << 20;
 
-    /** What the pending transactions may scan together. A larger one runs alone. */
+    /** What the pending transactions may scan together. */
     private static final int MAX_PENDING_BYTES = 64 << 20;
 
     /** What one transaction may scan in addition to the size of the store. */
@@ -55,13 +55,12 @@ final class TxnThrottle {
             Command.Txn txn, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
         long bytes = node.state().estimateScan(txn, SMALL_BYTES).bytes();
         if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
+        requirePermission(caller, txn);
         boolean isLarge = bytes > SMALL_BYTES;
-        if (isLarge) bytes = estimateLarge(txn, caller, isCancelled);
-        int permits = (int) Math.min(bytes, MAX_PENDING_BYTES);
+        int permits = isLarge ? MAX_PENDING_BYTES : (int) bytes;
         acquire(permits);
         try {
-            // An earlier transaction releases its permits when it times out, even if it still runs.
-            if (isLarge) CallTrace.awaitReadBarrier(node);
+            if (isLarge) checkLimit(txn, isCancelled);
             if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
             return proposal.get();
         } finally {
@@ -69,17 +68,27 @@ final class TxnThrottle {
         }
     }
 
-    /** The estimate is itself a scan, and reveals the size of ranges, so it needs permission. */
-    private long estimateLarge(Command.Txn txn, Caller caller, BooleanSupplier isCancelled) {
+    /**
+     * Keeps callers without permission from holding permits and from probing the size of ranges.
+     */
+    private void requirePermission(Caller caller, Command.Txn txn) {
+        try {
+            node.state().requirePermission(caller, txn);
+        } catch (EtcdException possiblyStale) {
+            CallTrace.awaitReadBarrier(node);
+            node.state().requirePermission(caller, txn);
+        }
+    }
+
+    private void checkLimit(Command.Txn txn, BooleanSupplier isCancelled) {
+        // Also waits for an earlier transaction that has timed out, and so released its permits.
         CallTrace.awaitReadBarrier(node);
-        node.state().requirePermission(caller, txn);
         long limit = node.state().sizeInUse() + MAX_EXTRA_BYTES;
         TxnScanEstimate estimate =
                 scans.await(isCancelled, () -> node.state().estimateScan(txn, limit));
         if (estimate.bytes() > limit && estimate.scans() > 1) {
             throw EtcdError.TXN_SCANS_TOO_MUCH.exception();
         }
-        return estimate.bytes();
     }
 
     private void acquire(int permits) {

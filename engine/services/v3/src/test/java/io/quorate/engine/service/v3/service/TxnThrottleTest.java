@@ -1,12 +1,17 @@
 package io.quorate.engine.service.v3.service;
 
 import static io.quorate.engine.service.v3.TestRequests.bytes;
+import static io.quorate.engine.service.v3.TestRequests.delete;
+import static io.quorate.engine.service.v3.TestRequests.get;
+import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.put;
+import static io.quorate.engine.service.v3.TestRequests.txnOf;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
@@ -50,8 +55,46 @@ final class TxnThrottleTest {
 
     @Test
     void smallerScansShareTheLimit() {
-        assertEquals("done", propose(30, () -> propose(30, () -> propose(3, () -> "done"))));
-        assertOverloaded(() -> propose(31, () -> propose(31, () -> propose(3, () -> "done"))));
+        assertEquals("done", proposeSmall(21));
+        assertOverloaded(() -> proposeSmall(22));
+    }
+
+    private String proposeSmall(int count) {
+        return count == 0 ? "done" : propose(3, () -> proposeSmall(count - 1));
+    }
+
+    @Test
+    void keysThatTheTransactionPutsAreCounted() {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        var deleteAll = delete("new").toBuilder().setRangeEnd(bytes("\0")).build();
+        for (int i = 0; i < 3000; i++) txn.addSuccess(op(put("new" + i, "")));
+        for (int i = 0; i < 3000; i++) txn.addSuccess(op(deleteAll));
+        EtcdException failure = assertThrows(EtcdException.class, () -> propose(txn.build()));
+        assertEquals(EtcdError.TXN_SCANS_TOO_MUCH, failure.error());
+    }
+
+    /** etcd's Mutex reads the oldest key of its prefix. */
+    @Test
+    void lockIsNotThrottledByItsEarlierHolders() {
+        for (int batch = 0; batch < 10; batch++) {
+            TxnRequest.Builder puts = TxnRequest.newBuilder();
+            for (int i = 0; i < 100; i++) puts.addSuccess(op(put("lock/" + batch + "/" + i, "")));
+            server.kv.txn(puts.build());
+        }
+        server.kv.deleteRange(delete("lock/").toBuilder().setRangeEnd(bytes("lock0")).build());
+        RangeRequest owner =
+                get("lock/").toBuilder()
+                        .setRangeEnd(bytes("lock0"))
+                        .setSortTarget(RangeRequest.SortTarget.CREATE)
+                        .setSortOrder(RangeRequest.SortOrder.ASCEND)
+                        .setLimit(1)
+                        .build();
+        TxnRequest lock = txnOf(op(put("lock/new", "")), op(owner));
+        assertEquals("done", propose(100, () -> propose(lock)));
+    }
+
+    private String propose(TxnRequest txn) {
+        return throttle.propose(Requests.txn(txn), Caller.ANONYMOUS, () -> false, () -> "done");
     }
 
     @Test
