@@ -28,6 +28,12 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
     private static final int FRAGMENT_FIELD_BYTES = 2;
     private static final int ENCODER_BUFFER_BYTES = 256;
 
+    /**
+     * The client receives nothing while a response is measured. On a busy member each yield takes a
+     * whole round of the other threads, so that pass yields at most once for this many bytes.
+     */
+    private static final int SIZING_SLICE_BYTES = 1 << 20;
+
     /** Leaves room for the prefix of a gRPC message. */
     private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 16;
 
@@ -73,7 +79,9 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
             if (fragment) {
                 break;
             }
-            fairYield.onResponseProgress(0);
+            if ((eventBytes + size) / SIZING_SLICE_BYTES != eventBytes / SIZING_SLICE_BYTES) {
+                fairYield.yieldIfDue();
+            }
             eventBytes += size;
             if (overhead + eventBytes > MAX_MESSAGE_BYTES) {
                 throw Status.RESOURCE_EXHAUSTED
