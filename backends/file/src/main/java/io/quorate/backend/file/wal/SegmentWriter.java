@@ -73,7 +73,7 @@ final class SegmentWriter {
 
     /** Invalidates the remains of a torn or failed group, if there are any. */
     void invalidateFailedGroup() throws IOException {
-        if (resumeGroupNumber > 0 && currentSegment != null) writeResumeRecord();
+        if (resumeGroupNumber > 0 && currentSegment != null) writeResumeRecord(currentSegment);
     }
 
     /** Returns whether there is a segment, and no torn or failed group at its end. */
@@ -108,7 +108,7 @@ final class SegmentWriter {
 
     /** Writes and syncs a sealed group. The caller must then call {@link #advancePast}. */
     void writeAndSync(WalGroup writeGroup) throws IOException {
-        advanceHeadMarker();
+        advanceHeadMarker(Objects.requireNonNull(currentSegment));
         WalSegment segment = writeGroup.segment();
         long startNanos = System.nanoTime();
         try {
@@ -170,10 +170,9 @@ final class SegmentWriter {
     }
 
     /** Updates the head marker to the current segment, before the first batch is written to it. */
-    @SuppressWarnings("NullAway") // called only while there is a current segment
-    private void advanceHeadMarker() {
-        if (head != null && head.segmentId() == currentSegment.id) return;
-        WalHeadMarker newHeadMarker = new WalHeadMarker(currentSegment.id, currentSegment.bytes);
+    private void advanceHeadMarker(WalSegment segment) {
+        if (head != null && head.segmentId() == segment.id) return;
+        WalHeadMarker newHeadMarker = new WalHeadMarker(segment.id, segment.bytes);
         try {
             newHeadMarker.write(env.io(), directory, head);
         } catch (IOException e) {
@@ -186,20 +185,19 @@ final class SegmentWriter {
      * Writes a {@link WalFormat#RESUME} record, which invalidates what a torn or failed group left
      * after {@link #writeOffset}.
      */
-    @SuppressWarnings("NullAway") // called only while there is a current segment
-    private void writeResumeRecord() throws IOException {
-        if (currentSegment.bytes - writeOffset < WalFormat.controlBytes(0)) {
+    private void writeResumeRecord(WalSegment segment) throws IOException {
+        if (segment.bytes - writeOffset < WalFormat.controlBytes(0)) {
             return; // no record fits, so there is nothing to invalidate
         }
         ByteBuffer record = ByteBuffer.allocate(WalFormat.controlBytes(0));
         long groupField = WalFormat.groupField(resumeGroupNumber, true, true);
-        WalFormat.putControl(record, writeOffset, currentSegment.id, groupField, WalFormat.RESUME);
+        WalFormat.putControl(record, writeOffset, segment.id, groupField, WalFormat.RESUME);
         try {
-            currentSegment.write(record.flip(), writeOffset);
+            segment.write(record.flip(), writeOffset);
         } catch (FileIo.DiskFullException e) {
-            throw StorageException.of("cannot write " + currentSegment.path, e);
+            throw StorageException.of("cannot write " + segment.path, e);
         }
-        currentSegment.sync();
+        segment.sync();
         writeOffset += WalFormat.controlBytes(0);
         groupNumber = resumeGroupNumber;
         resumeGroupNumber = 0;
