@@ -26,7 +26,7 @@ import java.util.zip.CRC32C;
  * format (1 byte) | key ID (8) | salt (32) | CRC-32C of these fields (4) | data | tag (16)
  * </pre>
  *
- * <p>The checksum distinguishes a damaged key ID from a key that is missing.
+ * <p>The checksum distinguishes a corrupt key ID from a key that is missing.
  */
 final class BackupCipher implements BackupDecorator {
     private static final byte FORMAT = 1;

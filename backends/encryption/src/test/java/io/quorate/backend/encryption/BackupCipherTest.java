@@ -64,7 +64,7 @@ class BackupCipherTest {
     }
 
     @Test
-    void anyDamageIsCorruption() {
+    void anyModificationIsCorruption() {
         BackupCipher cipher = cipher("A");
         assertThrows(CorruptionException.class, () -> cipher.decode("a/c", FORMAT_1));
         for (int i = 0; i < FORMAT_1.length; i++) {

@@ -71,7 +71,7 @@ final class BackupsCommands {
                                 restoreFlags(installation)),
                         Command.leaf(
                                 "verify <url>",
-                                "Downloads the backups and checks them for damage",
+                                "Downloads the backups and checks them for corruption",
                                 RequiredArguments.exactCount(1, commands::verify),
                                 readFlags))
                 .withPersistentFlags(
@@ -140,7 +140,7 @@ final class BackupsCommands {
         printer.print(reports);
         List<String> failures = new ArrayList<>();
         for (Report report : reports) {
-            if (!report.problems().isEmpty()) failures.add(describeDamage(report));
+            if (!report.problems().isEmpty()) failures.add(describeCorruption(report));
             report.unreadable()
                     .ifPresent(problem ->
                             failures.add(
@@ -148,16 +148,16 @@ final class BackupsCommands {
                                             .formatted(report.index().history().id(), problem)));
         }
         if (!failures.isEmpty()) throw Etcdutl.errorExit(String.join("\n", failures));
-        printer.note("No damage found");
+        printer.note("No corruption found");
     }
 
-    private static String describeDamage(Report report) {
-        String damage =
+    private static String describeCorruption(Report report) {
+        String failure =
                 "history %s failed verification: %s"
                         .formatted(report.index().history().id(), report.problems().getFirst());
         // What is restorable is not known until all objects can be read.
-        if (report.unreadable().isPresent()) return damage;
-        return damage
+        if (report.unreadable().isPresent()) return failure;
+        return failure
                 + (report.ranges().isEmpty()
                         ? "; no revision is restorable"
                         : "; the last restorable revision is "

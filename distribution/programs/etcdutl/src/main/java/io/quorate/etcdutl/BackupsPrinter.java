@@ -61,7 +61,7 @@ record BackupsPrinter(Terminal terminal, OutputFormat format) {
         else rows.forEach(row -> println(String.join(", ", row)));
         for (Report report : reports) {
             report.warnings().forEach(this::warn);
-            report.problems().forEach(problem -> println("Damaged: " + problem));
+            report.problems().forEach(problem -> println("Corrupt: " + problem));
         }
     }
 

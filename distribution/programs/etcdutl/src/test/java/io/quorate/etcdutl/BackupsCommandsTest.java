@@ -113,7 +113,7 @@ class BackupsCommandsTest {
         }
     }
 
-    private enum Damage {
+    private enum Corruption {
         FLIPPED_BIT,
         TRUNCATED,
         EMPTY,
@@ -208,18 +208,19 @@ class BackupsCommandsTest {
 
     @ParameterizedTest
     @EnumSource
-    void damagedSegmentIsNamedWithTheLastRestorableRevision(Damage damage) throws IOException {
+    void corruptSegmentIsNamedWithTheLastRestorableRevision(Corruption corruption)
+            throws IOException {
         Layout layout = Layout.upload(backup);
         for (int i = 0; i < layout.segments().size(); i++) {
             String name = layout.segments().get(i);
             int lastIndex = Layout.LAST_INDEXES[i];
             // Nothing records that a last segment existed.
-            if (damage == Damage.MISSING && lastIndex == LAST_INDEX) continue;
+            if (corruption == Corruption.MISSING && lastIndex == LAST_INDEX) continue;
             // The second snapshot replaces the first half of the segment that contains it.
             int intactIndex = i == 0 ? 2 : i == 2 ? 20 : Layout.LAST_INDEXES[i - 1];
             long revision = log.at(intactIndex).revision();
-            String problem = damage == Damage.MISSING ? "is missing" : name + " is corrupt";
-            byte[] original = inflict(damage, name);
+            String problem = corruption == Corruption.MISSING ? "is missing" : name + " is corrupt";
+            byte[] original = inflict(corruption, name);
             assertFails(
                     backups(
                             "restore",
@@ -237,20 +238,21 @@ class BackupsCommandsTest {
             assertFails(backups("verify"), problem, "the last restorable revision is");
             store.put(name, original);
         }
-        assertContains(succeed(backups("verify")).out(), "No damage found");
+        assertContains(succeed(backups("verify")).out(), "No corruption found");
     }
 
     @ParameterizedTest
     @EnumSource
-    void damagedSnapshotIsReplacedByAnEarlierOne(Damage damage) throws IOException {
+    void corruptSnapshotIsReplacedByAnEarlierOne(Corruption corruption) throws IOException {
         Layout layout = Layout.upload(backup);
         for (ManifestName snapshot : List.of(layout.first(), layout.second())) {
             for (String name : layout.objectsOf(snapshot)) {
                 // An interrupted upload has no manifest either.
-                boolean looksUnfinished = damage == Damage.MISSING && name.equals(snapshot.path());
+                boolean looksUnfinished =
+                        corruption == Corruption.MISSING && name.equals(snapshot.path());
                 String problem =
                         looksUnfinished ? snapshot.generation().path() + " has no manifest" : name;
-                byte[] original = inflict(damage, name);
+                byte[] original = inflict(corruption, name);
                 if (snapshot.equals(layout.second())) {
                     assertContains(assertRestores(LAST_INDEX).err(), "Warning: ", problem);
                 } else {
@@ -279,8 +281,8 @@ class BackupsCommandsTest {
         assertRestores(19, "--to-index=19");
         assertRestores(11, "--to-time=" + time(11));
         assertRestores(LAST_INDEX);
-        inflict(Damage.FLIPPED_BIT, layout.segments().get(1));
-        inflict(Damage.MISSING, layout.segments().get(3));
+        inflict(Corruption.FLIPPED_BIT, layout.segments().get(1));
+        inflict(Corruption.MISSING, layout.segments().get(3));
         assertContains(assertRestores(19, "--to-index=19").err(), layout.segments().get(1));
         assertRestores(LAST_INDEX);
     }
@@ -493,7 +495,7 @@ class BackupsCommandsTest {
     }
 
     @Test
-    void missingKeyOfOneMemberIsNotDamage() throws IOException {
+    void missingKeyOfOneMemberIsNotCorruption() throws IOException {
         TestBackup first = encryptedWith(1);
         TestBackup second = encryptedWith(2);
         ManifestName snapshot = first.snapshot(2, Origin.FIRST);
@@ -517,7 +519,7 @@ class BackupsCommandsTest {
         assertAsksForKey(restoreToFile(key));
         assertAsksForKey(backups("verify", key));
 
-        inflict(Damage.FLIPPED_BIT, early);
+        inflict(Corruption.FLIPPED_BIT, early);
         assertFails(
                 restoreToFile(key, "--to-index=25"), early + " is corrupt", "use --to-revision=2");
         assertFails(restoreToFile(key), early + " is corrupt", "has only the keys");
@@ -534,7 +536,7 @@ class BackupsCommandsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"verifying snapshots", "verifying log"})
-    void generationThatExpiresDuringVerifyIsNotDamage(String phase) throws IOException {
+    void generationThatExpiresDuringVerifyIsNotCorruption(String phase) throws IOException {
         // More segments than are downloaded ahead, and a snapshot that is read after the deletion.
         ManifestName first = backup.snapshot(2, Origin.FIRST);
         ManifestName second = backup.snapshot(25, Origin.CONTINUATION);
@@ -562,7 +564,7 @@ class BackupsCommandsTest {
     }
 
     @Test
-    void unreadableObjectIsAFailureOfTheStoreAndNotDamage() throws IOException {
+    void unreadableObjectIsAFailureOfTheStoreAndNotCorruption() throws IOException {
         String name = Layout.upload(backup).segments().getLast();
         try (var file = new RandomAccessFile(root.resolve(name).toFile(), "rw")) {
             file.setLength(BackupStore.MAX_OBJECT_BYTES + 1);
@@ -643,15 +645,15 @@ class BackupsCommandsTest {
 
     private static void assertAsksForKey(Run run) {
         assertFails(run, "missing key", "--storage-setting=encryption.key-file=FILE", "is intact");
-        for (String misleading : List.of("Damaged", "corrupt", "restorable", "--to-revision")) {
+        for (String misleading : List.of("Corrupt", "corrupt", "restorable", "--to-revision")) {
             assertFalse((run.out() + run.err()).contains(misleading), run::toString);
         }
     }
 
-    /** Damages an object, and returns its previous content. */
-    private byte[] inflict(Damage damage, String name) throws IOException {
+    /** Corrupts an object, and returns its previous content. */
+    private byte[] inflict(Corruption corruption, String name) throws IOException {
         byte[] original = store.get(name).orElseThrow();
-        switch (damage) {
+        switch (corruption) {
             case FLIPPED_BIT -> {
                 byte[] bytes = original.clone();
                 bytes[bytes.length / 2] ^= 1;

@@ -135,7 +135,7 @@ final class BackupRunbookIT {
         notRun.remove("Find the deletion");
 
         awaitBackedUp();
-        assertContains("No damage found", follow(first, BACKUP, "Verify the backup"));
+        assertContains("No corruption found", follow(first, BACKUP, "Verify the backup"));
         first.run("grep -rq " + BackupLoad.SECRET + " mnt/backup/");
         String script =
                 String.join("", new Runbook(RECOVERY).blocks("Copy the keys back"))
@@ -194,7 +194,7 @@ final class BackupRunbookIT {
         String list = "etcdutl backups list \"$BACKUP_URL\"";
         String old = first.run(list + " | awk -F', ' '$3 > 1000000000 { print $1; exit }'").strip();
         String output = follow(first.withEnv("OLD", old), BACKUP, "Delete a history");
-        assertContains("No damage found", output);
+        assertContains("No corruption found", output);
         assertEquals("", first.run("find mnt/backup/ -name \"*$OLD*\""));
         assertContains(", " + read().getHeader().getRevision() + ", ", first.run(list));
     }

@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 /**
  * Sets up Prometheus for three members as {@code docs/operations/monitoring.md} describes, and
  * checks the shipped rules and dashboard under light load. The tests share the cluster, and the
- * later ones damage it.
+ * later ones inject faults into it.
  */
 @Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * Downloads, verifies and decodes objects. Thread-safe.
  *
- * <p>Each method throws {@link DamagedObjectException} if the object is missing or corrupt, another
+ * <p>Each method throws {@link CorruptObjectException} if the object is missing or corrupt, another
  * {@link IOException} if the store fails, and {@link StorageException.IncompatibleFormatException}
  * if the object needs another key or a later release.
  */
@@ -37,7 +37,7 @@ public final class BackupReader {
         String path = name.path();
         Manifest manifest = Manifest.decode(path, read(name.generation().history(), path));
         if (manifest.position().index() != name.generation().stamp().index()) {
-            throw DamagedObjectException.corrupt(path, "its index differs from its name");
+            throw CorruptObjectException.invalid(path, "its index differs from its name");
         }
         return manifest;
     }
@@ -56,7 +56,7 @@ public final class BackupReader {
         Segment segment = Segment.decode(path, read(name.generation().history(), path));
         if (segment.entries().getFirst().index() != name.firstIndex()
                 || segment.entries().getLast().index() != name.lastIndex()) {
-            throw DamagedObjectException.corrupt(path, "its indexes differ from its name");
+            throw CorruptObjectException.invalid(path, "its indexes differ from its name");
         }
         return segment;
     }
@@ -68,7 +68,7 @@ public final class BackupReader {
                             .formatted(history.id()));
         }
         byte[] object =
-                store.get(name).orElseThrow(() -> new DamagedObjectException(name, "is missing"));
+                store.get(name).orElseThrow(() -> new CorruptObjectException(name, "is missing"));
         return ObjectCodec.decode(name, object, decorator.filter(_ -> history.encrypted()));
     }
 }

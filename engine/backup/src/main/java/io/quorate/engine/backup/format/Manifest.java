@@ -25,9 +25,9 @@ public record Manifest(LogPosition position, long digest, long streamBytes) {
         return out.putLong(digest).putLong(streamBytes).array();
     }
 
-    static Manifest decode(String name, byte[] content) throws DamagedObjectException {
+    static Manifest decode(String name, byte[] content) throws CorruptObjectException {
         if (content.length != BYTES) {
-            throw DamagedObjectException.corrupt(name, "it has the wrong length");
+            throw CorruptObjectException.invalid(name, "it has the wrong length");
         }
         ByteBuffer in = ByteBuffer.wrap(content);
         return new Manifest(

@@ -66,14 +66,14 @@ final class ObjectCodec {
      *     format or needs another key
      */
     static byte[] decode(String name, byte[] object, Optional<BackupDecorator> decorator)
-            throws DamagedObjectException {
+            throws CorruptObjectException {
         ByteBuffer in = ByteBuffer.wrap(object);
         int end = object.length - Integer.BYTES;
         if (end < HEADER_BYTES || in.getInt() != MAGIC) {
-            throw DamagedObjectException.corrupt(name, "it has no valid header");
+            throw CorruptObjectException.invalid(name, "it has no valid header");
         }
         if (in.getInt(end) != checksum(name, object)) {
-            throw DamagedObjectException.corrupt(name, "its checksum does not match");
+            throw CorruptObjectException.invalid(name, "its checksum does not match");
         }
         byte version = in.get();
         if (version != VERSION) {
@@ -86,26 +86,26 @@ final class ObjectCodec {
             return decompress(
                     name, decorator.isEmpty() ? body : decorator.get().decode(name, body));
         } catch (StorageException.CorruptionException e) {
-            throw DamagedObjectException.corrupt(name, "it fails authentication");
+            throw CorruptObjectException.invalid(name, "it fails authentication");
         }
     }
 
-    private static byte[] decompress(String name, byte[] body) throws DamagedObjectException {
+    private static byte[] decompress(String name, byte[] body) throws CorruptObjectException {
         int blockBytes = body.length - Integer.BYTES;
         int length = blockBytes > 0 ? ByteBuffer.wrap(body).getInt() : -1;
         if (length < 0
                 || length
                         > Math.min(MAX_CONTENT_BYTES, (long) blockBytes * MAX_COMPRESSION_RATIO)) {
-            throw DamagedObjectException.corrupt(name, "it has an invalid length");
+            throw CorruptObjectException.invalid(name, "it has an invalid length");
         }
         byte[] content = new byte[length];
         try {
             int actual =
                     LZ4.safeDecompressor().decompress(body, Integer.BYTES, blockBytes, content, 0);
             if (actual == length) return content;
-            throw DamagedObjectException.corrupt(name, "its content is truncated");
+            throw CorruptObjectException.invalid(name, "its content is truncated");
         } catch (LZ4Exception e) {
-            throw DamagedObjectException.corrupt(name, "it cannot be decompressed");
+            throw CorruptObjectException.invalid(name, "it cannot be decompressed");
         }
     }
 

@@ -103,7 +103,7 @@ public record Segment(LogPoint previous, List<LogEntry> entries, List<TimeMark> 
         return out.array();
     }
 
-    static Segment decode(String name, byte[] content) throws DamagedObjectException {
+    static Segment decode(String name, byte[] content) throws CorruptObjectException {
         ByteBuffer in = ByteBuffer.wrap(content);
         try {
             var previous = new LogPoint(in.getLong(), in.getLong());
@@ -120,9 +120,9 @@ public record Segment(LogPoint previous, List<LogEntry> entries, List<TimeMark> 
             require(!in.hasRemaining(), "it has trailing bytes");
             return new Segment(previous, entries, marks);
         } catch (BufferUnderflowException e) {
-            throw DamagedObjectException.corrupt(name, "it is truncated");
+            throw CorruptObjectException.invalid(name, "it is truncated");
         } catch (IllegalArgumentException e) {
-            throw DamagedObjectException.corrupt(name, String.valueOf(e.getMessage()));
+            throw CorruptObjectException.invalid(name, String.valueOf(e.getMessage()));
         }
     }
 

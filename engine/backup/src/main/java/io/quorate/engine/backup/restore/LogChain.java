@@ -31,7 +31,7 @@ import java.util.Set;
  * Reads the log of a history from a point onward, by merging its segments. Not thread-safe.
  *
  * <p>An entry is returned only if some intact segment that continues the log has it, and all such
- * segments agree on it. One copy can therefore replace a damaged one, and the chain stops where two
+ * segments agree on it. One copy can therefore replace a corrupt one, and the chain stops where two
  * clones of a cluster wrote different logs.
  */
 final class LogChain implements AutoCloseable {
@@ -183,7 +183,7 @@ final class LogChain implements AutoCloseable {
                 } else {
                     reject(
                             name,
-                            UnusableObjectException.damaged(
+                            UnusableObjectException.corrupt(
                                     "backup object %s does not continue the log of %s"
                                             .formatted(name.path(), lastObject)));
                 }

@@ -1,6 +1,6 @@
 package io.quorate.engine.backup.restore;
 
-import io.quorate.engine.backup.format.DamagedObjectException;
+import io.quorate.engine.backup.format.CorruptObjectException;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
@@ -96,14 +96,14 @@ final class Prefetcher<K, V> implements AutoCloseable {
     /**
      * Runs one request on the calling thread.
      *
-     * @throws UnusableObjectException if the object is damaged, or needs another key or release
+     * @throws UnusableObjectException if the object is corrupt or missing, or needs another key or release
      * @throws RestoreException if the store fails, which says nothing about the object
      */
     static <K, V> V load(String name, K key, Loader<K, V> loader) throws IOException {
         try {
             return loader.load(key);
-        } catch (DamagedObjectException e) {
-            throw UnusableObjectException.damaged(String.valueOf(e.getMessage()));
+        } catch (CorruptObjectException e) {
+            throw UnusableObjectException.corrupt(String.valueOf(e.getMessage()));
         } catch (StorageException.IncompatibleFormatException e) {
             throw UnusableObjectException.unreadable(String.valueOf(e.getMessage()));
         } catch (IOException e) {

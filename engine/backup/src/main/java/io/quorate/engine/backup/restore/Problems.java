@@ -3,7 +3,7 @@ package io.quorate.engine.backup.restore;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the first few descriptions of damage, and counts the others. Not thread-safe. */
+/** Collects the first few descriptions of corruption, and counts the others. Not thread-safe. */
 final class Problems {
     private final int limit;
     private final List<String> messages = new ArrayList<>();

@@ -41,7 +41,7 @@ public final class Replay {
      * @param snapshotRevision the revision of the snapshot that was used
      * @param replayedEntries the number of log entries after that snapshot
      * @param replayTime how long it took to download and apply them
-     * @param warnings damage that was bypassed, and anything else that an operator should know
+     * @param warnings corruption that was bypassed, and anything else that an operator should know
      */
     public record Summary(
             History history,
@@ -170,7 +170,7 @@ public final class Replay {
     }
 
     private void onUnusable(long lastIndex, UnusableObjectException reason) {
-        if (reason.isDamaged()) {
+        if (reason.isCorrupt()) {
             problems.add(reason.problem());
         } else if (unreadable.isEmpty() || lastIndex > unreadable.get().lastIndex()) {
             unreadable = Optional.of(new Unreadable(lastIndex, reason.problem()));
@@ -179,7 +179,7 @@ public final class Replay {
 
     /**
      * Fails if another key or release would take the restore beyond an index. The advice for
-     * damage, an earlier revision, would then give up data that is intact.
+     * corruption, an earlier revision, would then give up data that is intact.
      */
     private void requireNothingUnreadableAfter(long lastIndex) throws RestoreException {
         if (unreadable.isEmpty() || unreadable.get().lastIndex() <= lastIndex) return;

@@ -64,7 +64,7 @@ final class SnapshotLoader extends InputStream {
                             .formatted(name.path(), reason);
             throw e instanceof NewerClusterException
                     ? UnusableObjectException.unreadable(problem)
-                    : UnusableObjectException.damaged(problem);
+                    : UnusableObjectException.corrupt(problem);
         }
     }
 

@@ -3,21 +3,21 @@ package io.quorate.engine.backup.restore;
 import java.io.IOException;
 
 /**
- * Signals that an object is damaged, or needs another key or release. Unlike after a failure of the
- * store, other objects can take its place.
+ * Signals that an object is corrupt or missing, or needs another key or release. Unlike after a
+ * failure of the store, other objects can take its place.
  */
 final class UnusableObjectException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final boolean isDamaged;
+    private final boolean isCorrupt;
 
-    private UnusableObjectException(String message, boolean isDamaged) {
+    private UnusableObjectException(String message, boolean isCorrupt) {
         super(message);
-        this.isDamaged = isDamaged;
+        this.isCorrupt = isCorrupt;
     }
 
     /** Returns the exception for an object that is missing, corrupt or part of another log. */
-    static UnusableObjectException damaged(String problem) {
+    static UnusableObjectException corrupt(String problem) {
         return new UnusableObjectException(problem, true);
     }
 
@@ -27,8 +27,8 @@ final class UnusableObjectException extends IOException {
     }
 
     /** Returns whether data is lost. Otherwise, the message says how to read the object. */
-    boolean isDamaged() {
-        return isDamaged;
+    boolean isCorrupt() {
+        return isCorrupt;
     }
 
     /** Returns the message, which names the object. */

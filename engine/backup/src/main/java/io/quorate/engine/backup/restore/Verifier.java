@@ -32,7 +32,7 @@ public final class Verifier {
      * The condition of a history.
      *
      * @param ranges what can be restored with the given keys, oldest first
-     * @param problems the damage; empty if there is none
+     * @param problems the corruption, including missing objects; empty if there is none
      * @param warnings what an interrupted upload or an outage has left behind
      * @param unreadable describes the first intact object that needs another key or release. If it
      *     is present, the verification is incomplete, and more may be restorable
@@ -90,13 +90,13 @@ public final class Verifier {
 
     /** Records an object that is needed only while the oldest snapshot is before an index. */
     private void onUnusable(long neededBefore, UnusableObjectException reason) throws IOException {
-        if (reason.isDamaged()) onDamage(neededBefore, reason.problem());
+        if (reason.isCorrupt()) onCorruption(neededBefore, reason.problem());
         else if (unreadable.isEmpty()) unreadable = Optional.of(reason.problem());
     }
 
-    /** Records damage, unless a running cluster has deleted that part since it was listed. */
-    private void onDamage(long neededBefore, String problem) throws IOException {
-        // After the first damage, the result is certain and not worth more listings.
+    /** Records corruption, unless a running cluster has deleted that part since it was listed. */
+    private void onCorruption(long neededBefore, String problem) throws IOException {
+        // After the first problem, the result is certain and not worth more listings.
         if (neededBefore > retainedIndex && problems.isEmpty()) {
             retainedIndex =
                     Prefetcher.load(
@@ -184,7 +184,7 @@ public final class Verifier {
         if (chain.isAtRecordedGap()) {
             warnings.add(chain.describeStop());
         } else if (!chain.isAtUnusableSegment()) {
-            onDamage(chain.point().index() + 1, chain.describeStop());
+            onCorruption(chain.point().index() + 1, chain.describeStop());
         }
         endRange(chain);
         long next =

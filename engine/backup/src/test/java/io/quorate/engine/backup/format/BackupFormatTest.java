@@ -73,10 +73,10 @@ class BackupFormatTest {
         return store.objects.get(name.path());
     }
 
-    private void assertDamaged(byte[] object) {
+    private void assertCorrupt(byte[] object) {
         store.objects.put(name.path(), object);
-        var damage = assertThrows(DamagedObjectException.class, () -> reader.readSegment(name));
-        assertEquals(name.path(), damage.objectName());
+        var error = assertThrows(CorruptObjectException.class, () -> reader.readSegment(name));
+        assertEquals(name.path(), error.objectName());
     }
 
     /** The fixture must never be regenerated. Each line has a name and its content. */
@@ -110,19 +110,19 @@ class BackupFormatTest {
         for (int i = 0; i < object.length; i++) {
             byte[] flipped = object.clone();
             flipped[i] ^= 1;
-            assertDamaged(flipped);
-            assertDamaged(Arrays.copyOf(object, i));
+            assertCorrupt(flipped);
+            assertCorrupt(Arrays.copyOf(object, i));
         }
     }
 
     @Test
     void objectIsInvalidUnderAnotherName() {
         byte[] content = SEGMENT.encode();
-        assertDamaged(ObjectCodec.encode("other/name", content, content.length, Optional.empty()));
+        assertCorrupt(ObjectCodec.encode("other/name", content, content.length, Optional.empty()));
     }
 
     @Test
-    void laterFormatIsNotReportedAsDamage() throws IOException {
+    void laterFormatIsNotReportedAsCorruption() throws IOException {
         byte[] object = writeSegment();
         object[Integer.BYTES] = 2;
         ByteBuffer.wrap(object)

@@ -22,7 +22,7 @@ class BackupFuzzTest {
 
     @FuzzTarget(
             allowedExceptions = {
-                DamagedObjectException.class,
+                CorruptObjectException.class,
                 StorageException.IncompatibleFormatException.class
             })
     void object(byte[] input) throws IOException {
@@ -40,7 +40,7 @@ class BackupFuzzTest {
                 .toList();
     }
 
-    @FuzzTarget(allowedExceptions = DamagedObjectException.class)
+    @FuzzTarget(allowedExceptions = CorruptObjectException.class)
     void segment(byte[] input) throws IOException {
         Segment segment = Segment.decode(NAME, input);
         assertEquals(input.length, segment.encodedBytes());

@@ -6,7 +6,7 @@ import java.io.IOException;
  * Signals that a backup object is missing, is corrupt, or does not belong to the objects before it.
  * Unlike after other I/O errors, a retry does not help.
  */
-public final class DamagedObjectException extends IOException {
+public final class CorruptObjectException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final String objectName;
@@ -16,13 +16,13 @@ public final class DamagedObjectException extends IOException {
      *
      * @param problem completes the sentence "backup object NAME", for example "is missing"
      */
-    public DamagedObjectException(String objectName, String problem) {
+    public CorruptObjectException(String objectName, String problem) {
         super("backup object " + objectName + " " + problem);
         this.objectName = objectName;
     }
 
-    static DamagedObjectException corrupt(String objectName, String reason) {
-        return new DamagedObjectException(objectName, "is corrupt: " + reason);
+    static CorruptObjectException invalid(String objectName, String reason) {
+        return new CorruptObjectException(objectName, "is corrupt: " + reason);
     }
 
     /** Returns the full name of the object in the store. */
