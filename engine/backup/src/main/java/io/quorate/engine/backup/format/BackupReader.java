@@ -52,8 +52,18 @@ public final class BackupReader {
 
     /** Returns a segment. The caller must check that it {@link Segment#continues} the log. */
     public Segment readSegment(SegmentName name) throws IOException {
+        return decodeSegment(name, downloadSegment(name));
+    }
+
+    /** Returns a segment as it is stored. Its content can be 255 times as large. */
+    public byte[] downloadSegment(SegmentName name) throws IOException {
+        return download(name.generation().history(), name.path());
+    }
+
+    /** Verifies and decodes the result of {@link #downloadSegment}, without accessing the store. */
+    public Segment decodeSegment(SegmentName name, byte[] object) throws CorruptObjectException {
         String path = name.path();
-        Segment segment = Segment.decode(path, read(name.generation().history(), path));
+        Segment segment = Segment.decode(path, decode(name.generation().history(), path, object));
         if (segment.entries().getFirst().index() != name.firstIndex()
                 || segment.entries().getLast().index() != name.lastIndex()) {
             throw CorruptObjectException.invalid(path, "its indexes differ from its name");
@@ -62,13 +72,20 @@ public final class BackupReader {
     }
 
     private byte[] read(History history, String name) throws IOException {
+        return decode(history, name, download(history, name));
+    }
+
+    private byte[] download(History history, String name) throws IOException {
         if (history.encrypted() && decorator.isEmpty()) {
             throw new StorageException.IncompatibleFormatException(
                     "backup history %s is encrypted; specify its storage decorator and key file"
                             .formatted(history.id()));
         }
-        byte[] object =
-                store.get(name).orElseThrow(() -> new CorruptObjectException(name, "is missing"));
+        return store.get(name).orElseThrow(() -> new CorruptObjectException(name, "is missing"));
+    }
+
+    private byte[] decode(History history, String name, byte[] object)
+            throws CorruptObjectException {
         return ObjectCodec.decode(name, object, decorator.filter(_ -> history.encrypted()));
     }
 }

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -40,9 +41,13 @@ final class LogChain implements AutoCloseable {
         void onUnusable(long lastIndex, UnusableObjectException reason) throws IOException;
     }
 
+    /** Segments are prefetched as they are stored, because only that size is known in advance. */
+    private static final long PREFETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
     private record OpenSegment(SegmentName name, Segment segment) {}
 
     private final Catalog catalog;
+    private final BackupReader reader;
     private final HistoryIndex index;
     private final Listener listener;
     private final long startIndex;
@@ -50,9 +55,10 @@ final class LogChain implements AutoCloseable {
     // The segments that have not been requested yet. Directories are listed when they are needed.
     private final Deque<Extent> unlistedExtents = new ArrayDeque<>();
     private final Set<LogDirectory> listedDirectories = new HashSet<>();
-    private final Queue<SegmentName> listedSegments = new PriorityQueue<>(SegmentName.ORDER);
+    private final Queue<ListedSegment> listedSegments =
+            new PriorityQueue<>(Comparator.comparing(ListedSegment::name, SegmentName.ORDER));
 
-    private final Prefetcher<SegmentName, Segment> downloads;
+    private final Prefetcher<ListedSegment, byte[]> downloads;
 
     /** The segments that contain the entries that were returned last. */
     private final List<OpenSegment> open = new ArrayList<>();
@@ -83,6 +89,7 @@ final class LogChain implements AutoCloseable {
             LogPoint point,
             Listener listener) {
         this.catalog = catalog;
+        this.reader = reader;
         this.index = index;
         this.listener = listener;
         this.startIndex = point.index();
@@ -93,14 +100,20 @@ final class LogChain implements AutoCloseable {
         for (Extent extent : index.extents()) {
             if (extent.last().index() > startIndex) unlistedExtents.add(extent);
         }
-        this.downloads = new Prefetcher<>(this::nextName, SegmentName::path, reader::readSegment);
+        this.downloads =
+                new Prefetcher<>(
+                        this::nextListed,
+                        segment -> segment.name().path(),
+                        segment -> reader.downloadSegment(segment.name()),
+                        ListedSegment::storedBytes,
+                        PREFETCH_BYTES);
     }
 
-    private Optional<SegmentName> nextName() throws IOException {
+    private Optional<ListedSegment> nextListed() throws IOException {
         while (!unlistedExtents.isEmpty()
                 && (listedSegments.isEmpty()
                         || unlistedExtents.getFirst().firstIndex()
-                                <= listedSegments.element().firstIndex())) {
+                                <= listedSegments.element().name().firstIndex())) {
             LogDirectory directory = unlistedExtents.removeFirst().directory();
             if (listedDirectories.add(directory)) list(directory);
         }
@@ -111,7 +124,7 @@ final class LogChain implements AutoCloseable {
         List<ListedSegment> segments =
                 Prefetcher.load(directory.path(), directory, name -> catalog.segments(name));
         for (ListedSegment segment : segments) {
-            if (segment.name().lastIndex() > startIndex) listedSegments.add(segment.name());
+            if (segment.name().lastIndex() > startIndex) listedSegments.add(segment);
         }
     }
 
@@ -173,10 +186,14 @@ final class LogChain implements AutoCloseable {
     /** Opens the segments that contain the next entry, and returns the index before the others. */
     private long openSegments() throws IOException {
         for (var next = downloads.peek(); next.isPresent(); next = downloads.peek()) {
-            SegmentName name = next.get();
+            SegmentName name = next.get().name();
             if (name.firstIndex() > point.index() + 1) return name.firstIndex() - 1;
             try {
-                Segment segment = downloads.take();
+                Segment segment =
+                        Prefetcher.load(
+                                name.path(),
+                                downloads.take(),
+                                object -> reader.decodeSegment(name, object));
                 if (name.lastIndex() <= point.index()) continue;
                 if (segment.continues(point)) {
                     open.add(new OpenSegment(name, segment));
@@ -240,7 +257,7 @@ final class LogChain implements AutoCloseable {
 
     /** Returns the index before the next segment that has not been opened, if there is one. */
     Optional<Long> indexBeforeNextSegment() throws IOException {
-        return downloads.peek().map(name -> name.firstIndex() - 1);
+        return downloads.peek().map(segment -> segment.name().firstIndex() - 1);
     }
 
     /** Continues at a point that the log does not lead to. */

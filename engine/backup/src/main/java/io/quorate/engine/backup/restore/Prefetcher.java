@@ -15,19 +15,17 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
- * Reads from the store a bounded number of requests ahead of its caller, which gets the results in
- * order. Not thread-safe.
+ * Reads from the store ahead of its caller, which gets the results in order. The number of
+ * outstanding requests is bounded, and so is the size of their results. Not thread-safe.
  *
  * @param <K> what is requested
  * @param <V> the result
  */
 final class Prefetcher<K, V> implements AutoCloseable {
-    /**
-     * Allows 64 MiB of heap per request. An object typically has 2 MiB or less, but one with the
-     * largest recommended entry has 10 MiB, and exists in four copies while it is decoded.
-     */
+    /** Allows 64 MiB of heap per request, which is ample for a listing or a snapshot part. */
     private static final int WINDOW = Math.clamp(Runtime.getRuntime().maxMemory() >> 26, 2, 16);
 
     /** Produces the requests. */
@@ -45,20 +43,41 @@ final class Prefetcher<K, V> implements AutoCloseable {
     private final Source<K> source;
     private final Function<K, String> nameOf;
     private final Loader<K, V> loader;
+    private final ToLongFunction<K> bytesOf;
+    private final long maxBytes;
     private final Deque<Request<K, V>> window = new ArrayDeque<>();
     private final ExecutorService executor =
             Executors.newFixedThreadPool(
                     WINDOW, Thread.ofPlatform().daemon().name("backup-download-", 0).factory());
 
+    /** The request that follows the window, if the source has produced it. */
+    private Optional<K> next = Optional.empty();
+
+    private long windowBytes;
+
+    /** Creates a prefetcher for results that are always small. */
+    Prefetcher(Source<K> source, Function<K, String> nameOf, Loader<K, V> loader) {
+        this(source, nameOf, loader, _ -> 0, 0);
+    }
+
     /**
      * Creates a prefetcher.
      *
      * @param nameOf returns the name in the store, for messages
+     * @param bytesOf returns the size of the result of a request
+     * @param maxBytes limits the results that have not been taken. A larger one is requested alone
      */
-    Prefetcher(Source<K> source, Function<K, String> nameOf, Loader<K, V> loader) {
+    Prefetcher(
+            Source<K> source,
+            Function<K, String> nameOf,
+            Loader<K, V> loader,
+            ToLongFunction<K> bytesOf,
+            long maxBytes) {
         this.source = source;
         this.nameOf = nameOf;
         this.loader = loader;
+        this.bytesOf = bytesOf;
+        this.maxBytes = maxBytes;
     }
 
     /** Returns a source of the elements of a list. */
@@ -70,9 +89,13 @@ final class Prefetcher<K, V> implements AutoCloseable {
     /** Returns the request whose result {@link #take} returns next, or empty at the end. */
     Optional<K> peek() throws IOException {
         while (window.size() < WINDOW) {
-            Optional<K> next = source.next();
+            if (next.isEmpty()) next = source.next();
             if (next.isEmpty()) break;
             K key = next.get();
+            long bytes = bytesOf.applyAsLong(key);
+            if (!window.isEmpty() && bytes > maxBytes - windowBytes) break;
+            next = Optional.empty();
+            windowBytes += bytes;
             window.add(
                     new Request<>(
                             key, executor.submit(() -> load(nameOf.apply(key), key, loader))));
@@ -80,10 +103,17 @@ final class Prefetcher<K, V> implements AutoCloseable {
         return window.isEmpty() ? Optional.empty() : Optional.of(window.getFirst().key());
     }
 
+    /** Returns the size of the results that have been requested and not taken. */
+    long windowBytes() {
+        return windowBytes;
+    }
+
     /** Waits for the result of the request that {@link #peek} returned. Throws as {@link #load}. */
     V take() throws IOException {
+        Request<K, V> request = window.removeFirst();
+        windowBytes -= bytesOf.applyAsLong(request.key());
         try {
-            return window.removeFirst().result().get();
+            return request.result().get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof IOException cause) throw cause;
             throw new RestoreException("cannot read the backup store: " + e.getCause(), e);
@@ -96,7 +126,8 @@ final class Prefetcher<K, V> implements AutoCloseable {
     /**
      * Runs one request on the calling thread.
      *
-     * @throws UnusableObjectException if the object is corrupt or missing, or needs another key or release
+     * @throws UnusableObjectException if the object is corrupt or missing, or needs another key or
+     *     release
      * @throws RestoreException if the store fails, which says nothing about the object
      */
     static <K, V> V load(String name, K key, Loader<K, V> loader) throws IOException {
