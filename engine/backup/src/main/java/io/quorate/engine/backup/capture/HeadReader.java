@@ -4,6 +4,7 @@ import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.LogDirectory;
+import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.catalog.SegmentName;
 
 import java.io.IOException;
@@ -16,11 +17,18 @@ import java.util.Optional;
 final class HeadReader {
     private final Catalog catalog;
 
-    /** Whether a completed snapshot has all its parts. That listing can be long. */
-    private final Map<Generation, Boolean> hasAllParts = new HashMap<>();
+    /**
+     * A hole in the log of a generation.
+     *
+     * @param description identifies the objects, whose names cannot be derived from the others
+     */
+    record MissingSegment(Generation generation, String description) {}
 
-    /** The last generation whose log was found to have a hole. */
-    private Optional<Generation> withMissingSegment = Optional.empty();
+    /** The first part that a completed snapshot lacks, if any. That listing can be long. */
+    private final Map<Generation, Optional<String>> missingParts = new HashMap<>();
+
+    /** The last hole that was found. */
+    private Optional<MissingSegment> missingSegment = Optional.empty();
 
     HeadReader(Catalog catalog) {
         this.catalog = catalog;
@@ -28,22 +36,28 @@ final class HeadReader {
 
     /** Makes the next read check again that the snapshot's parts exist. */
     void invalidate() {
-        hasAllParts.clear();
+        missingParts.clear();
     }
 
     /** Marks a generation's snapshot, and earlier ones, as unusable for restoring the end. */
-    void onMissingSegment(Generation generation) {
-        withMissingSegment = Optional.of(generation);
+    void onMissingSegment(MissingSegment missing) {
+        missingSegment = Optional.of(missing);
     }
 
-    /** Returns whether a snapshot is complete, and its log is not known to have a hole. */
-    boolean isUsable(Generation generation) throws IOException {
-        return !hasMissingSegment(generation)
-                && isComplete(generation, catalog.contents(generation));
+    /**
+     * Names an object that a snapshot lacks, or the known hole in its log. Empty if it is usable.
+     */
+    Optional<String> findMissingObject(Generation generation) throws IOException {
+        return hasMissingSegment(generation)
+                ? missingSegment.map(MissingSegment::description)
+                : findMissingSnapshotObject(generation, catalog.contents(generation));
     }
 
     private boolean hasMissingSegment(Generation generation) {
-        return withMissingSegment.filter(generation::equals).isPresent();
+        return missingSegment
+                .map(MissingSegment::generation)
+                .filter(generation::equals)
+                .isPresent();
     }
 
     /** Returns the head of a history, or empty if it has no objects. */
@@ -78,16 +92,20 @@ final class HeadReader {
         return Optional.empty();
     }
 
-    /** A generation without its start was recreated by a writer after the store was emptied. */
     private boolean isComplete(Generation generation, Catalog.Contents contents)
             throws IOException {
-        if (!contents.started() || contents.manifest().isEmpty()) return false;
-        Boolean complete = hasAllParts.get(generation);
-        if (complete == null) {
-            complete = catalog.firstMissingPart(contents.manifest().get()).isEmpty();
-            hasAllParts.put(generation, complete);
+        return findMissingSnapshotObject(generation, contents).isEmpty();
+    }
+
+    /** A generation without its start was recreated by a writer after the store was emptied. */
+    private Optional<String> findMissingSnapshotObject(
+            Generation generation, Catalog.Contents contents) throws IOException {
+        if (!contents.started()) return Optional.of(generation.startPath());
+        if (contents.manifest().isEmpty()) return Optional.of(ManifestName.pathPattern(generation));
+        if (!missingParts.containsKey(generation)) {
+            missingParts.put(generation, catalog.firstMissingPart(contents.manifest().get()));
         }
-        return complete;
+        return missingParts.getOrDefault(generation, Optional.empty());
     }
 
     private List<SegmentName> lastSegments(Catalog.Contents contents) throws IOException {

@@ -3,10 +3,12 @@ package io.quorate.engine.backup.capture;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.backup.capture.HeadReader.MissingSegment;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Catalog.ListedSegment;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.LogDirectory;
+import io.quorate.engine.backup.catalog.SegmentName;
 
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +41,7 @@ final class LossDetector {
     private final Stopwatch sinceScan;
 
     // Written by the scan.
-    private final AtomicReference<@Nullable Generation> withMissingSegment =
+    private final AtomicReference<@Nullable MissingSegment> missingSegment =
             new AtomicReference<>();
     private volatile int scannedDirectories;
 
@@ -71,21 +73,34 @@ final class LossDetector {
         List<LogDirectory> directories = catalog.contents(head.generation()).logDirectories();
         scannedDirectories = directories.size();
         long reached = head.generation().stamp().index();
+        String lastObject = head.generation().partsPath();
+        long lastMissing = head.index();
         for (LogDirectory directory : directories) {
             for (ListedSegment segment : catalog.segments(directory)) {
-                if (segment.name().firstIndex() > reached + 1) break;
-                reached = Math.max(reached, segment.name().lastIndex());
+                SegmentName name = segment.name();
+                if (name.firstIndex() > reached + 1) {
+                    lastMissing = Math.min(lastMissing, name.firstIndex() - 1);
+                    break;
+                }
+                if (name.lastIndex() > reached) {
+                    reached = name.lastIndex();
+                    lastObject = name.path();
+                    lastMissing = head.index();
+                }
             }
         }
-        if (reached < head.index()) withMissingSegment.set(head.generation());
+        if (reached >= head.index()) return;
+        String description =
+                "log entries %d to %d, after %s".formatted(reached + 1, lastMissing, lastObject);
+        missingSegment.set(new MissingSegment(head.generation(), description));
     }
 
     /** Returns true once for each scan that has found a missing segment. */
     boolean pollMissingSegment() {
         var _ = scanJob.pollFinished();
-        Generation generation = withMissingSegment.getAndSet(null);
-        if (generation != null) heads.onMissingSegment(generation);
-        return generation != null;
+        MissingSegment missing = missingSegment.getAndSet(null);
+        if (missing != null) heads.onMissingSegment(missing);
+        return missing != null;
     }
 
     /** Reports a gap if a listing shows that the backup is no longer restorable as it was. */
@@ -94,22 +109,26 @@ final class LossDetector {
                 match instanceof Match.Found found ? found.head().snapshot() : Optional.empty();
         boolean isSameHistory =
                 usable.map(Generation::history).equals(lastUsable.map(Generation::history));
-        if (!isSameHistory && lastUsable.isPresent() && !heads.isUsable(lastUsable.get())) {
-            report(lastUsable.get());
-            lastUsable = Optional.empty();
+        if (!isSameHistory && lastUsable.isPresent()) {
+            Optional<String> missing = heads.findMissingObject(lastUsable.get());
+            if (missing.isPresent()) {
+                report(lastUsable.get(), missing.get());
+                lastUsable = Optional.empty();
+            }
         }
         if (usable.isPresent() && (isSameHistory || !(match instanceof Match.Unverified))) {
             lastUsable = usable;
         }
     }
 
-    private void report(Generation generation) {
+    private void report(Generation generation, String missing) {
         status.onObjectsLost();
         LOG.log(
                 WARNING,
                 "the backup has a gap, because objects are missing from the store",
                 LogFields.of(
                         "history", generation.history().id(),
-                        "snapshot-revision", generation.stamp().revision()));
+                        "snapshot-revision", generation.stamp().revision(),
+                        "missing", missing));
     }
 }

@@ -22,6 +22,11 @@ public record ManifestName(Generation generation, long parts, long storedBytes) 
                 ManifestName::name);
     }
 
+    /** Returns the name in the store of any manifest of a generation, as a shell pattern. */
+    public static String pathPattern(Generation generation) {
+        return generation.path() + "/manifest-*";
+    }
+
     private String name() {
         return "manifest-" + parts + "-" + storedBytes;
     }

@@ -303,6 +303,46 @@ class UploaderTest {
         assertEquals(1, cluster.gapsReported());
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "/start, /start",
+        "/manifest-, /manifest-*",
+        "/snapshot/000000000000001, /snapshot/000000000000001"
+    })
+    void gapWarningNamesTheLostSnapshotObject(String namePart, String reportedName) {
+        simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        load(ofSeconds(5));
+        Generation generation = settle().generations.getFirst();
+        assertTrue(simulation.store.objects.keySet().removeIf(name -> name.contains(namePart)));
+        try (var log = new CapturedLog()) {
+            load(ofSeconds(12));
+            assertEquals(List.of(generation.path() + reportedName), log.values("missing"));
+        }
+    }
+
+    /** The second directory starts with segment 128. */
+    @ParameterizedTest
+    @CsvSource({"0, 1", "60, 2", "127, 2"})
+    void gapWarningLocatesTheLostSegments(int first, int count) {
+        simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        load(ofSeconds(70));
+        BackupChecker backup = settle();
+        List<SegmentName> lost = backup.segments.subList(first, first + count);
+        lost.forEach(segment -> simulation.store.objects.remove(segment.path()));
+        String previous =
+                first == 0
+                        ? backup.generations.getFirst().partsPath()
+                        : backup.segments.get(first - 1).path();
+        String expected =
+                "log entries %d to %d, after %s"
+                        .formatted(
+                                lost.getFirst().firstIndex(), lost.getLast().lastIndex(), previous);
+        try (var log = new CapturedLog()) {
+            simulation.run(ofSeconds(65));
+            assertEquals(List.of(expected), log.values("missing"));
+        }
+    }
+
     @Test
     void lostSegmentCountsAsLagUntilThereIsANewSnapshot() {
         simulation.policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
