@@ -149,7 +149,7 @@ public final class ServerConfigFactory {
                         buildAuditConfig(),
                         requestLimits(),
                         AdmissionFlags.of(values),
-                        ObservabilityFlags.tracing(values)),
+                        ObservabilityFlags.tracing(values, log)),
                 BackupFlags.of(values),
                 FeatureGates.list(featureGates()));
     }

@@ -5,6 +5,7 @@ import io.quorate.engine.service.tracing.TracingConfig;
 import io.quorate.etcd.flags.ServerFlag.Section;
 import io.quorate.etcd.flags.ServerFlag.Support;
 import io.quorate.etcd.flags.ServerFlag.Type;
+import io.quorate.etcd.logging.Log;
 
 import java.util.List;
 import java.util.Optional;
@@ -160,11 +161,13 @@ public final class ObservabilityFlags {
     private ObservabilityFlags() {}
 
     /**
-     * Returns the tracing settings, or empty if tracing is disabled.
+     * Returns the tracing settings, or empty if tracing is disabled. Warns if it is configured, but
+     * neither enabled nor explicitly disabled.
      *
      * @throws ConfigException if tracing is enabled and the sampling rate is out of range
      */
-    public static Optional<TracingConfig> tracing(ParsedFlags values) {
+    public static Optional<TracingConfig> tracing(ParsedFlags values, Log log) {
+        if (!values.isSet("enable-distributed-tracing")) warnAboutUnusedTracingFlags(values, log);
         if (!values.bool("enable-distributed-tracing")) return Optional.empty();
         try {
             return Optional.of(
@@ -176,5 +179,19 @@ public final class ObservabilityFlags {
         } catch (IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    private static void warnAboutUnusedTracingFlags(ParsedFlags values, Log log) {
+        List<String> unused =
+                ALL.stream()
+                        .filter(flag -> flag.section() == Section.TRACING)
+                        .map(ServerFlag::name)
+                        .filter(name -> values.isSet(name) && !values.string(name).isEmpty())
+                        .toList();
+        if (unused.isEmpty()) return;
+        log.warn(
+                "tracing flags have no effect; add --enable-distributed-tracing, or remove them",
+                "flag-names",
+                unused);
     }
 }
