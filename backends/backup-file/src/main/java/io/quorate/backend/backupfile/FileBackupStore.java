@@ -47,9 +47,6 @@ final class FileBackupStore implements BackupStore {
     /** The JDK copies each transfer through a direct buffer, which the thread then keeps. */
     private static final int MAX_TRANSFER_BYTES = 256 << 10;
 
-    /** A listing is held in memory, and the location may have any number of foreign files. */
-    private static final long MAX_CHILDREN = Runtime.getRuntime().maxMemory() >> 11;
-
     private static final int MAX_RENAME_ATTEMPTS = 100;
 
     private final Path root;
@@ -60,7 +57,7 @@ final class FileBackupStore implements BackupStore {
     private volatile Instant nextCleanup = Instant.MIN;
 
     FileBackupStore(Path root, long minFreeBytes, InstantSource clock) {
-        this(root, minFreeBytes, clock, MAX_CHILDREN);
+        this(root, minFreeBytes, clock, MAX_LISTED_CHILDREN);
     }
 
     FileBackupStore(Path root, long minFreeBytes, InstantSource clock, long maxChildren) {

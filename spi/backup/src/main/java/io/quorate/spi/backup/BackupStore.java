@@ -23,6 +23,12 @@ public interface BackupStore extends AutoCloseable {
     int MAX_OBJECT_BYTES = 32 << 20;
 
     /**
+     * The number of children above which a listing should fail: one per 2 KiB of this JVM's maximum
+     * heap. A listing is held in memory, and a location may have any number of unrelated objects.
+     */
+    long MAX_LISTED_CHILDREN = Runtime.getRuntime().maxMemory() >> 11;
+
+    /**
      * Creates or replaces an object, atomically and durably. Readers never see a part of it, even
      * after a crash. If the call fails, the object may still be written, even later.
      *
@@ -45,7 +51,8 @@ public interface BackupStore extends AutoCloseable {
      *
      * @param directory a name without a trailing slash, or the empty string for the root
      * @return an empty listing if the directory does not exist
-     * @throws IOException also if the listing would take a large part of the heap
+     * @throws IOException also if the listing would take a large part of the heap; see {@link
+     *     #MAX_LISTED_CHILDREN}
      */
     Listing list(String directory) throws IOException;
 

@@ -39,9 +39,6 @@ import javax.net.ssl.SSLHandshakeException;
  * not depend on the order of listings. Compatible services differ in all the rest.
  */
 final class S3BackupStore implements BackupStore {
-    /** A listing is held in memory, and the location may have any number of foreign keys. */
-    static final long MAX_CHILDREN = Runtime.getRuntime().maxMemory() >> 11;
-
     private final String bucket;
     private final String prefix;
     private final S3ClientFactory clients;

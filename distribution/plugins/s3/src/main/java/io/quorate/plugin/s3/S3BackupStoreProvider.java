@@ -49,6 +49,6 @@ public final class S3BackupStoreProvider implements BackupStoreProvider {
                 bucket,
                 prefix.toString(),
                 new S3ClientFactory(settings),
-                S3BackupStore.MAX_CHILDREN);
+                BackupStore.MAX_LISTED_CHILDREN);
     }
 }
