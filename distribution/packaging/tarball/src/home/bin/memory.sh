@@ -44,6 +44,8 @@ read_configured_limit() {
       case $line in
         memory-limit:* | [!#]*\"memory-limit\"*:* | \"memory-limit\"*:*)
           size=${line#*memory-limit*:}
+          # In one-line JSON, an empty value must not be taken from the next key.
+          size=${size%%,*}
           size=${size#"${size%%[0-9#]*}"}
           size=${size%%[!0-9A-Za-z]*}
           ;;

@@ -14,7 +14,7 @@ final class MemoryFlags {
                             "memory-limit",
                             Section.MEMORY,
                             Type.SIZE,
-                            "",
+                            "0",
                             "the container's memory limit",
                             Support.SUPPORTED,
                             "Maximum resident memory of the process, for example 512MiB. The heap,"

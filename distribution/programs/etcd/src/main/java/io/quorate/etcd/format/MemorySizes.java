@@ -18,12 +18,11 @@ public final class MemorySizes {
     private MemorySizes() {}
 
     /**
-     * Returns the size in bytes; 0 for an empty string.
+     * Returns the size in bytes.
      *
      * @throws InvalidValueException if the text is not a size
      */
     public static long parse(String text) {
-        if (text.isEmpty()) return 0;
         Matcher matcher = SIZE.matcher(text);
         if (!matcher.matches()) {
             throw new InvalidValueException(

@@ -80,6 +80,7 @@ class EnvironmentVariablesTest {
     @Test
     void emptyVariableIsIgnored() throws UsageException {
         assertFalse(parseWithEnvironment(Map.of("ETCD_NAME", "")).isSet("name"));
+        assertFalse(parseWithEnvironment(Map.of("ETCD_MEMORY_LIMIT", "")).isSet("memory-limit"));
     }
 
     @Test

@@ -48,6 +48,7 @@ class CommandLineTest {
                 "--grpc-keepalive-timeout 5 | invalid value \"5\" for flag -grpc-keepalive-timeout:"
                         + " parse error; expected a duration with the units ns, us, ms, s, m or h, such as 30s or 1h30m",
                 "--backup-retention=7d | invalid value \"7d\" for flag -backup-retention: parse error; expected a duration with the units ns, us, ms, s, m or h, such as 168h for 7d",
+                "--memory-limit= | invalid value \"\" for flag -memory-limit: must be a whole number of bytes, KiB, MiB or GiB, such as 512MiB",
                 "--memory-limit=512 | invalid value \"512\" for flag -memory-limit: the unit is missing, so this is 512 bytes; write 512MiB",
                 "--backup-max-log-size=2 | invalid value \"2\" for flag -backup-max-log-size: the unit is missing, so this is 2 bytes; write 2GiB",
                 "--memory-limit=512k | invalid value \"512k\" for flag -memory-limit: too small; write a size such as 512MiB",

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,6 +53,7 @@ final class HeapSizingIT {
                     --config-file=c                        | '# memory-limit: 512MiB'           | 0
                     --config-file=c                        | 'memory-limit: # 512MiB'           | 0
                     --config-file=c                        | {"a":1,"memory-limit":"1g","b":2}  | 1024
+                    --config-file=c                        | {"memory-limit":"","b":2147483648} | 0
                     """)
     void configuredLimitFollowsServerPrecedence(String arguments, String file, long expectedMib)
             throws IOException {
@@ -73,6 +75,25 @@ final class HeapSizingIT {
 
         write("sys/fs/cgroup/system.slice/etcd.service/memory.high", (512 << 20) + "\n");
         assertEquals(512, limitMib("read_cgroup_limit ."));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ETCD_MEMORY_LIMIT=; read_configured_limit",
+                "read_configured_limit --memory-limit=",
+                "read_configured_limit --memory-limit=0",
+                "read_configured_limit --memory-limit=2GiB",
+                "read_configured_limit --config-file=empty.yml",
+                "read_configured_limit --config-file=null.json"
+            })
+    void cgroupLimitAppliesUnlessALowerOneIsConfigured(String configure) throws IOException {
+        write("empty.yml", "memory-limit: \"\"\n");
+        write("null.json", "{\"memory-limit\": null, \"snapshot-count\": 10000}");
+        write("proc/meminfo", "MemTotal: 8388608 kB\n");
+        write("proc/self/cgroup", "0::/\n");
+        write("sys/fs/cgroup/memory.max", (512 << 20) + "\n");
+        assertEquals(512, limitMib(configure + "; read_cgroup_limit ."));
     }
 
     @Test
