@@ -153,7 +153,8 @@ final class ProxyMemoryTest {
         for (int i = 0; i < 20; i++) {
             call.sendMessage(WatchRequest.newBuilder().setCreateRequest(replay).build());
         }
-        TestMember.await("the events are charged", () -> pool.usedBytes() > 4L * valueBytes);
+        // Only one response, of at least two events, is certain to remain in the proxy.
+        TestMember.await("the events are charged", () -> pool.usedBytes() > 2L * valueBytes);
         call.cancel("the client leaves", null);
         awaitRelease();
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -37,14 +38,16 @@ class ContinuousBackupIT extends ClusterTestBase {
     @Test
     void logIsRetainedThroughAnOutageAndARestartAndTheTailIsUploadedOnStop() throws Exception {
         reservePeerUrl("a");
-        Path backups = directory.resolve("backups");
+        Path store = Files.createDirectory(directory.resolve("store"));
+        Path backups = Files.createSymbolicLink(directory.resolve("backups"), store);
         EtcdServer server = startWithBackup(backups);
         put(server, "key", "first");
         awaitBackup(server);
 
-        // A file in place of the directory makes every request fail.
-        Path moved = Files.move(backups, directory.resolve("moved"));
-        Files.createFile(backups);
+        // A file in place of the link makes every request fail. The replacement is atomic, or the
+        // member could find an empty store and start a new history.
+        Path file = Files.createFile(directory.resolve("file"));
+        Files.move(file, backups, StandardCopyOption.ATOMIC_MOVE);
         for (int i = 0; i < 3 * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR; i++) {
             put(server, "key", "v" + i);
         }
@@ -52,7 +55,7 @@ class ContinuousBackupIT extends ClusterTestBase {
         await(() -> metric(failing, "failures_total") > 0 && metric(failing, "lag_seconds") > 0);
         server.close();
         Files.delete(backups);
-        Files.move(moved, backups);
+        Files.createSymbolicLink(backups, store);
 
         server = startWithBackup(backups);
         awaitBackup(server);

@@ -10,34 +10,46 @@ import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.Collection;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
+@Timeout(120)
 class ExportQueueTest {
-    private volatile CompletableResultCode nextResult = CompletableResultCode.ofFailure();
+    /** So small that each batch has one span. */
+    private static final int CAPACITY_BYTES = 8 << 10;
+
+    private final BlockingQueue<CompletableResultCode> exports = new LinkedBlockingQueue<>();
 
     @ParameterizedTest
     @CsvSource({"true, 0", "false, 1"})
-    void onlyFailuresDuringShutdownCountAsUnexported(boolean accepted, long expected) {
+    void onlyFailuresDuringShutdownCountAsUnexported(boolean accepted, long expected)
+            throws InterruptedException {
         var metrics = new MetricRegistry();
         Counter dropped = metrics.counter("dropped_total", "");
         var queue =
                 new ExportQueue(
-                        new Exporter(), 1 << 20, metrics.counter("exported_total", ""), dropped);
+                        new Exporter(),
+                        CAPACITY_BYTES,
+                        metrics.counter("exported_total", ""),
+                        dropped);
         var provider = SdkTracerProvider.builder().addSpanProcessor(queue).build();
         provider.get("test").spanBuilder("earlier").startSpan().end();
-        assertTrue(provider.forceFlush().join(1, TimeUnit.MINUTES).isDone());
+        // No flush: a shutdown that closely follows one can reuse its result and export nothing.
+        exports.take().fail();
+        provider.get("test").spanBuilder("last").startSpan().end();
+        CompletableResultCode lastExport = exports.take();
         assertEquals(1, dropped.value());
 
-        nextResult = new CompletableResultCode();
-        provider.get("test").spanBuilder("last").startSpan().end();
         CompletableResultCode shutdown = provider.shutdown();
         assertEquals(1, queue.unexportedSpans());
-        if (accepted) nextResult.succeed();
-        else nextResult.fail();
+        if (accepted) lastExport.succeed();
+        else lastExport.fail();
         assertTrue(shutdown.join(1, TimeUnit.MINUTES).isDone());
         assertEquals(expected, queue.unexportedSpans());
     }
@@ -45,8 +57,10 @@ class ExportQueueTest {
     private final class Exporter implements SpanExporter {
         @Override
         public CompletableResultCode export(Collection<SpanData> spans) {
+            var result = new CompletableResultCode();
+            exports.add(result);
             // Like the real exporter, this one returns a completed result.
-            return nextResult.join(1, TimeUnit.MINUTES);
+            return result.join(1, TimeUnit.MINUTES);
         }
 
         @Override

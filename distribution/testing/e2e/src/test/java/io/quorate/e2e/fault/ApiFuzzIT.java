@@ -257,9 +257,17 @@ final class ApiFuzzIT {
         for (String endpoint : READ_ENDPOINTS) {
             Request request = readRequest(endpoint, Duration.ofSeconds(30));
             Cluster.await(
-                    () -> cluster.running().stream().map(request.sender).anyMatch(String::isEmpty),
+                    () ->
+                            cluster.running().stream()
+                                    .map(request.sender)
+                                    .anyMatch(ApiFuzzIT::isServed),
                     () -> ": " + endpoint + ": " + request.sender.apply(anyMember()));
         }
+    }
+
+    /** A single borderline name exceeds the limit of the console's account list. */
+    private static boolean isServed(String error) {
+        return error.isEmpty() || error.contains("too many users and permissions to show");
     }
 
     private Request readRequest(String endpoint, Duration timeout) {

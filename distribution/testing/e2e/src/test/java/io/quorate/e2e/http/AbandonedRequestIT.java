@@ -83,8 +83,12 @@ final class AbandonedRequestIT {
 
     @Test
     void http2RequestAndItsConnectionAreChargedWhileTheyWaitForAQuorum() throws IOException {
+        // The requests must not time out on a, and b keeps the first election short.
         Cluster cluster =
-                new Cluster(MEMBERS, Binaries.quorate()).withMember("a").withMember("b").start();
+                new Cluster(MEMBERS, Binaries.quorate())
+                        .withMember("a", Member.LONG_TIMEOUT_FLAG)
+                        .withMember("b")
+                        .start();
         Member server = cluster.member("a");
         cluster.awaitLeader();
         cluster.member("b").pause();
@@ -95,7 +99,10 @@ final class AbandonedRequestIT {
             sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.clientPort()));
             sockets.getLast().getOutputStream().write(http2Request("GET", "/readyz"));
         }
-        cluster.await(() -> usedBytes(server) >= bytes);
+        // A request that is cancelled earlier never reaches the check that needs a quorum.
+        cluster.await(() ->
+                server.metric("etcd_server_healthchecks_total", "name=\"serializable_read\"")
+                        == CONNECTIONS);
 
         for (Socket socket : sockets) {
             try (socket) {

@@ -258,7 +258,7 @@ class KvTxnTest {
     @Tag("TX-25")
     void readOnlyTxnBypassesRaftLog() {
         server.kv.put(put("k", "v"));
-        long committedIndex = server.node.committedIndex();
+        long appliedIndex = server.node.appliedIndex();
         RangeRequest serializableRange = get("k").toBuilder().setSerializable(true).build();
 
         TxnResponse read = server.kv.txn(txnOf(op(get("k")), op(get("none"))));
@@ -270,10 +270,10 @@ class KvTxnTest {
         assertEquals(1, serializableRead.getResponses(0).getResponseRange().getCount());
         assertTrue(emptyTxnResponse.getSucceeded());
         assertEquals(0, emptyTxnResponse.getResponsesCount());
-        assertEquals(committedIndex, server.node.committedIndex());
+        assertEquals(appliedIndex, server.node.appliedIndex());
         // A nested transaction counts as a write, regardless of its content.
         server.kv.txn(txnOf(op(txnOf(op(get("k"))))));
-        assertEquals(committedIndex + 1, server.node.committedIndex());
+        assertEquals(appliedIndex + 1, server.node.appliedIndex());
     }
 
     @Test
@@ -335,14 +335,14 @@ class KvTxnTest {
             case "past" -> scan.addSuccess(op(read.setRevision(1).build()));
             default -> scan.addSuccess(op(read.build()));
         }
-        long committedIndex = server.node.committedIndex();
+        long appliedIndex = server.node.appliedIndex();
 
         assertRejected(
                 INVALID_ARGUMENT,
                 "etcdserver: txn scans too much data; split it, or use fewer or narrower ranges",
                 () -> server.kv.txn(repeat(scan.build(), 40)));
 
-        assertEquals(committedIndex, server.node.committedIndex());
+        assertEquals(appliedIndex, server.node.appliedIndex());
         assertTrue(server.kv.txn(repeat(scan.build(), 3)).getSucceeded());
         if (kind.equals("filter")) {
             TxnRequest plainRead = txnOf(op(read.clearMaxModRevision().setLimit(1).build()));

@@ -45,8 +45,9 @@ final class WatchFanOutTest {
 
             server.maintenance.status(StatusRequest.getDefaultInstance());
 
+            boolean finishedFirst = streamFinished;
             served = true;
-            assertFalse(streamFinished);
+            assertFalse(finishedFirst);
         }
     }
 
