@@ -91,6 +91,13 @@ class FullDiskIT {
                 });
     }
 
+    /** Returns true if a write succeeds, and false if it is rejected for lack of space. */
+    private static boolean isAccepted(CompletableFuture<Result> write) {
+        if (await(write.handle((result, error) -> error == null))) return true;
+        assertEquals(EtcdError.NO_SPACE, errorOf(write));
+        return false;
+    }
+
     @ParameterizedTest
     @MethodSource("backends")
     void failedLogWriteIsRetriedWhenSpaceReturns(StorageProvider backend) {
@@ -146,8 +153,8 @@ class FullDiskIT {
         int writeCount = 0;
         try (TestMember member = start(config, backend, logDisk, stateDisk).awaitReady()) {
             fillDisk(stateDisk);
-            while (member.node.alarms().isEmpty()) {
-                await(member.put("k" + writeCount, "v" + writeCount));
+            // A background flush finds the disk full, so any of these writes may be the last.
+            while (isAccepted(member.put("k" + writeCount, "v" + writeCount))) {
                 writeCount++;
             }
             tickUntil(member, () -> !member.node.state().alarms().isEmpty());
