@@ -12,8 +12,6 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
-import io.quorate.api.proto.election.ElectionGrpc;
-import io.quorate.api.proto.lock.LockGrpc;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +19,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -42,12 +39,6 @@ public final class GrpcGateway implements HttpHandler {
 
     /** The prefix used by etcd 3.3, which is still accepted. */
     private static final String BETA_PATH_PREFIX = "/v3beta/";
-
-    /** Methods that block until another client releases a lock or resigns, which may take days. */
-    private static final Set<String> BLOCKING_METHODS =
-            Set.of(
-                    LockGrpc.getLockMethod().getFullMethodName(),
-                    ElectionGrpc.getCampaignMethod().getFullMethodName());
 
     private static final Status DEADLINE_EXCEEDED =
             Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
@@ -207,14 +198,9 @@ public final class GrpcGateway implements HttpHandler {
         MethodDescriptor<ReqT, RespT> method = gatewayMethod.definition().getMethodDescriptor();
         GatewayCall call;
         if (method.getType() == MethodDescriptor.MethodType.UNARY) {
-            boolean blocking = BLOCKING_METHODS.contains(method.getFullMethodName());
             call =
                     new UnaryGatewayCall<>(
-                            gatewayMethod,
-                            request,
-                            responseWriter,
-                            context,
-                            blocking ? executor : Runnable::run);
+                            gatewayMethod, request, responseWriter, context, executor);
         } else {
             call =
                     new StreamingGatewayCall<>(

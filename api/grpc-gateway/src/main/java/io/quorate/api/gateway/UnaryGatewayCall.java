@@ -44,8 +44,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
     /**
      * Creates a call.
      *
-     * @param executor runs the service. Methods that may block for a long time need a separate
-     *     thread, so that the reader thread can detect a client disconnect
+     * @param executor runs the service for {@link LongRunningRequests}
      */
     UnaryGatewayCall(
             GatewayMethod<ReqT, RespT> gatewayMethod,
@@ -84,8 +83,10 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
             cancel(GatewayMethod.OVERLOADED);
             return;
         }
-        executor.execute(
-                responseWriter.keepRequestMemory(context.wrap(() -> invokeService(message))));
+        Runnable call =
+                responseWriter.keepRequestMemory(context.wrap(() -> invokeService(message)));
+        if (LongRunningRequests.includes(requireNonNull(message))) executor.execute(call);
+        else call.run();
     }
 
     private ReqT parseRequest() throws JsonException, StatusException {

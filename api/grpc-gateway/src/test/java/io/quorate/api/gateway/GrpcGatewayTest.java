@@ -37,6 +37,8 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
@@ -54,6 +56,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 
 final class GrpcGatewayTest {
     private static final int MAX_REQUEST_BYTES = 1000;
@@ -412,6 +415,44 @@ final class GrpcGatewayTest {
         lockRequested.await();
         call.onCancel();
         contextCancelled.await();
+    }
+
+    /** Only a reader that is not running the service can detect a disconnect. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    range | {"range_end": "AA==", "sort_target": "VALUE"}                                | false
+                    range | {"range_end": "AA==", "min_mod_revision": 1}                                 | false
+                    txn   | {"compare": [{"range_end": "AA=="}]}                                         | false
+                    txn   | {"failure": [{"request_txn": {"success": [{"request_range": {"range_end": "AA=="}}]}}]} | false
+                    range | {"range_end": "AA=="}                                                        | true
+                    range | {"sort_target": "VALUE"}                                                     | true
+                    txn   | {"compare": [{}], "success": [{"request_put": {}}, {"request_range": {}}]}   | true
+                    """)
+    void scanDoesNotRunOnTheReaderThread(String method, String body, boolean runsOnReader)
+            throws InterruptedException {
+        var serviceThread = new AtomicReference<Thread>();
+        var kvService =
+                new KVGrpc.KVImplBase() {
+                    @Override
+                    public void range(
+                            RangeRequest request, StreamObserver<RangeResponse> response) {
+                        serviceThread.set(Thread.currentThread());
+                        response.onNext(RangeResponse.getDefaultInstance());
+                        response.onCompleted();
+                    }
+
+                    @Override
+                    public void txn(TxnRequest request, StreamObserver<TxnResponse> response) {
+                        serviceThread.set(Thread.currentThread());
+                        response.onNext(TxnResponse.getDefaultInstance());
+                        response.onCompleted();
+                    }
+                };
+        assertEquals("200 {}", execute(newGateway(kvService), "/v3/kv/" + method, body));
+        assertEquals(runsOnReader, Thread.currentThread().equals(serviceThread.get()));
     }
 
     @Test
