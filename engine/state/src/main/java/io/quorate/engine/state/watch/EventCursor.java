@@ -50,6 +50,7 @@ public final class EventCursor implements AutoCloseable {
     private int subRevision;
     private int indexInPage;
 
+    private boolean measuring;
     private long markedRevision;
     private int markedSubRevision;
 
@@ -110,15 +111,21 @@ public final class EventCursor implements AutoCloseable {
         indexInPage++;
     }
 
-    /** Remembers the current position. Initially, the first event is marked. */
-    public void mark() {
+    /**
+     * Marks the current position, and starts a pass that needs only the sizes of events. Until
+     * {@link #endMeasuring}, an event may lack its previous key-value, whose length is then taken
+     * from the key index.
+     */
+    public void beginMeasuring() {
+        measuring = true;
         markedRevision = revision;
         markedSubRevision = subRevision;
         markedIndexInPage = indexInPage;
     }
 
     /** Returns to the marked position. */
-    public void reset() {
+    public void endMeasuring() {
+        measuring = false;
         revision = markedRevision;
         subRevision = markedSubRevision;
         if (markedIndexInPage < 0) evictPage();
@@ -132,14 +139,16 @@ public final class EventCursor implements AutoCloseable {
     private List<WatchEvent> loadPage() {
         if (closed) throw new StorageException.ClosedException("the watch stream");
         evictPage();
+        // The page at the mark is read in full, because the next pass starts with it.
+        boolean atMark = revision == markedRevision && subRevision == markedSubRevision;
+        boolean sizesOnly = measuring && !atMark;
         hub.memory.pageReads.acquireUninterruptibly();
         try {
-            List<WatchEvent> events = hub.seqLock.read(this::readPage);
+            List<WatchEvent> events = hub.seqLock.read(() -> readPage(sizesOnly));
             boolean pinned = pin != null && pin.isValid();
             if (events.isEmpty() || (!pinned && oldestRevision < hub.reader.compactRevision())) {
                 throw EtcdError.COMPACTED.exception();
             }
-            boolean atMark = revision == markedRevision && subRevision == markedSubRevision;
             markedIndexInPage = atMark ? 0 : -1;
             indexInPage = 0;
             setPage(events);
@@ -150,7 +159,7 @@ public final class EventCursor implements AutoCloseable {
         }
     }
 
-    private List<WatchEvent> readPage() {
+    private List<WatchEvent> readPage(boolean sizesOnly) {
         List<WatchEvent> events = new ArrayList<>();
         long[] bytes = {0};
         WatchQuery query = watcher.query;
@@ -161,10 +170,9 @@ public final class EventCursor implements AutoCloseable {
                     lastRevision,
                     event -> {
                         if (query.accepts(event) && watcher.range.contains(event.key())) {
-                            events.add(
-                                    query.prevKv()
-                                            ? requireNonNull(previous.load(event, Long.MAX_VALUE))
-                                            : event);
+                            if (!query.prevKv()) events.add(event);
+                            else if (sizesOnly) events.add(previous.measure(event));
+                            else events.add(requireNonNull(previous.load(event, Long.MAX_VALUE)));
                             bytes[0] += events.getLast().bytes();
                         }
                         return bytes[0] < PAGE_BYTES

@@ -121,20 +121,34 @@ final class HistoryReader {
                     lastEventByKey == null
                             ? null
                             : lastEventByKey.put(ByteBuffer.wrap(event.key()), event);
-            if (event.revision() - 1 < compactRevision || event.isCreate()) return event;
+            if (lacksPrevious(event)) return event;
             WatchEvent cached = event.cachedWithPrevious();
             if (cached != null) return cached;
             if (last != null && last.revision() < event.revision()) {
                 return last.isDelete() ? event : event.withPrevious(last.keyValue());
             }
-            IndexEntry newest = KeyIndex.get(snapshotSupplier.get().root(), event.key());
-            IndexEntry version = newest == null ? null : newest.visibleAt(event.revision() - 1);
+            IndexEntry version = previousVersion(event);
             if (version == null) return event;
             if (version.recordBytes() > maxBytes) return null;
             byte[] record = read(version);
             if (record != null) return event.withPrevious(record);
             if (event.revision() - 1 < compactRevision()) return event;
             throw RecordReader.missingRecordException(RevisionKey.of(version));
+        }
+
+        /** Returns an event with the length of its previous key-value. Reads only the key index. */
+        WatchEvent measure(WatchEvent event) {
+            IndexEntry version = lacksPrevious(event) ? null : previousVersion(event);
+            return version == null ? event : event.withPreviousBytes(version.recordBytes());
+        }
+
+        private boolean lacksPrevious(WatchEvent event) {
+            return event.revision() - 1 < compactRevision || event.isCreate();
+        }
+
+        private @Nullable IndexEntry previousVersion(WatchEvent event) {
+            IndexEntry newest = KeyIndex.get(snapshotSupplier.get().root(), event.key());
+            return newest == null ? null : newest.visibleAt(event.revision() - 1);
         }
 
         private byte @Nullable [] read(IndexEntry version) {

@@ -30,6 +30,9 @@ public final class WatchEvent {
 
     private final byte @Nullable [] previousRecord;
 
+    /** The length of the previous record, which may be known without the record; otherwise 0. */
+    private final int previousRecordBytes;
+
     /** Encoded lazily. The race is benign, because all threads compute the same bytes. */
     private volatile byte @Nullable [] deletedKeyValue;
 
@@ -48,18 +51,20 @@ public final class WatchEvent {
             long revision,
             int subRevision,
             byte @Nullable [] record,
-            byte @Nullable [] previousRecord) {
+            byte @Nullable [] previousRecord,
+            int previousRecordBytes) {
         this.key = key;
         this.revision = revision;
         this.subRevision = subRevision;
         this.record = record;
         this.previousRecord = previousRecord;
+        this.previousRecordBytes = previousRecordBytes;
     }
 
     /** Returns the event for a new version, which must still have its record. */
     public static WatchEvent of(IndexEntry entry) {
         byte[] record = entry.tombstone() ? null : Objects.requireNonNull(entry.record());
-        return new WatchEvent(entry.key, entry.mainRevision, entry.subRevision(), record, null);
+        return new WatchEvent(entry.key, entry.mainRevision, entry.subRevision(), record, null, 0);
     }
 
     static WatchEvent fromRecord(byte[] revisionKey, byte[] record) {
@@ -68,7 +73,8 @@ public final class WatchEvent {
                 RevisionKey.mainRevision(revisionKey),
                 Math.toIntExact(RevisionKey.subRevision(revisionKey)),
                 RevisionKey.isTombstone(revisionKey) ? null : record,
-                null);
+                null,
+                0);
     }
 
     public byte[] key() {
@@ -120,9 +126,24 @@ public final class WatchEvent {
         return previousRecord;
     }
 
+    /**
+     * Returns the length of the encoded previous key-value, or 0 if there is none. Unlike {@link
+     * #previousKeyValue}, this is also valid while a cursor {@linkplain EventCursor#beginMeasuring
+     * measures}.
+     */
+    public int previousKeyValueBytes() {
+        return previousRecordBytes;
+    }
+
+    /** Returns a copy that has only the length of its previous key-value. */
+    WatchEvent withPreviousBytes(int bytes) {
+        return new WatchEvent(key, revision, subRevision, record, null, bytes);
+    }
+
     /** Returns a copy that has a previous key-value. */
     WatchEvent withPrevious(byte[] previous) {
-        WatchEvent copy = new WatchEvent(key, revision, subRevision, record, previous);
+        WatchEvent copy =
+                new WatchEvent(key, revision, subRevision, record, previous, previous.length);
         cachedWithPrevious = new WeakReference<>(copy);
         return copy;
     }

@@ -49,10 +49,24 @@ public final class WatchClient implements AutoCloseable {
     public static WatchMessage load(WatchMessage message) {
         if (!(message instanceof WatchMessage.LargeEvents large)) return message;
         EventCursor cursor = large.events();
+        cursor.beginMeasuring();
+        List<WatchEvent> measured = readRemaining(cursor);
+        cursor.endMeasuring();
+        List<WatchEvent> events = readRemaining(cursor);
+        assertEquals(cursor.count(), events.size());
+        assertEquals(
+                events.stream()
+                        .map(WatchEvent::previousKeyValue)
+                        .map(record -> record == null ? 0 : record.length)
+                        .toList(),
+                measured.stream().map(WatchEvent::previousKeyValueBytes).toList());
+        return new WatchMessage.Events(large.watchId(), large.revision(), events, large.query());
+    }
+
+    static List<WatchEvent> readRemaining(EventCursor cursor) {
         List<WatchEvent> events = new ArrayList<>();
         for (WatchEvent event; (event = cursor.peek()) != null; cursor.advance()) events.add(event);
-        assertEquals(cursor.count(), events.size());
-        return new WatchMessage.Events(large.watchId(), large.revision(), events, large.query());
+        return events;
     }
 
     /**

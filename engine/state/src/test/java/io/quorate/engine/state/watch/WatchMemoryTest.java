@@ -114,6 +114,31 @@ class WatchMemoryTest {
     }
 
     @Test
+    void measuringReadsNoPreviousValuesAfterTheFirstPage() {
+        int keyCount = 300;
+        putKeys(keyCount);
+        WatchClient client = watchPrefix("k", 0, true);
+        deleteKeys();
+        EventCursor cursor = nextCursor(client);
+
+        // Each pass starts further on, like the fragments of a response.
+        for (int first = 0; first < keyCount; first += 100) {
+            cursor.beginMeasuring();
+            List<WatchEvent> measured = WatchClient.readRemaining(cursor);
+            cursor.endMeasuring();
+
+            assertEquals(keyCount - first, measured.size());
+            assertTrue(measured.stream().filter(e -> e.previousKeyValue() != null).count() < 10);
+            for (int i = 0; i < 100; i++, cursor.advance()) {
+                assertEquals((first + i) + VALUE, previousValue(cursor.peek()));
+                assertEquals(
+                        cursor.peek().previousKeyValue().length,
+                        measured.get(i).previousKeyValueBytes());
+            }
+        }
+    }
+
+    @Test
     void historyWithOversizedRevisionKeepsOnlyPositions() {
         String padding = "p".repeat(20_000);
         for (int i = 0; i < 200; i++) put("k" + (1000 + i) + padding, "");

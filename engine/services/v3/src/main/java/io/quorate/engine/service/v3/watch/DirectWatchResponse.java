@@ -59,13 +59,13 @@ record DirectWatchResponse(WatchResponse baseResponse, List<WatchEvent> events)
 
     private static int eventSize(WatchEvent event) {
         int size = event.isDelete() ? CodedOutputStream.computeEnumSize(1, DELETE_EVENT_TYPE) : 0;
-        size += bytesFieldSize(event.keyValue());
-        byte[] prevKv = event.previousKeyValue();
-        return prevKv == null ? size : size + bytesFieldSize(prevKv);
+        size += bytesFieldSize(event.keyValue().length);
+        int prevKvBytes = event.previousKeyValueBytes();
+        return prevKvBytes == 0 ? size : size + bytesFieldSize(prevKvBytes);
     }
 
-    private static int bytesFieldSize(byte[] bytes) {
-        return KV_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(bytes.length) + bytes.length;
+    private static int bytesFieldSize(int length) {
+        return KV_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
     }
 
     private void writeTo(OutputStream out) throws IOException {

@@ -28,12 +28,6 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
     private static final int FRAGMENT_FIELD_BYTES = 2;
     private static final int ENCODER_BUFFER_BYTES = 256;
 
-    /**
-     * The client receives nothing while a response is measured. On a busy member each yield takes a
-     * whole round of the other threads, so that pass yields at most once for this many bytes.
-     */
-    private static final int SIZING_SLICE_BYTES = 1 << 20;
-
     /** Leaves room for the prefix of a gRPC message. */
     private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 16;
 
@@ -73,15 +67,13 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
         long overhead = head.getSerializedSize() + FRAGMENT_FIELD_BYTES;
         long eventBytes = 0;
         boolean fragment = false;
-        events.mark();
+        events.beginMeasuring();
         for (int size; (size = peekSize(events)) > 0; events.advance()) {
             fragment = eventBytes > 0 && overhead + eventBytes + size >= maxBytes;
             if (fragment) {
                 break;
             }
-            if ((eventBytes + size) / SIZING_SLICE_BYTES != eventBytes / SIZING_SLICE_BYTES) {
-                fairYield.yieldIfDue();
-            }
+            fairYield.onResponseProgress(0);
             eventBytes += size;
             if (overhead + eventBytes > MAX_MESSAGE_BYTES) {
                 throw Status.RESOURCE_EXHAUSTED
@@ -91,7 +83,7 @@ final class StreamedWatchResponse extends InputStream implements EncodedWatchRes
                         .asRuntimeException();
             }
         }
-        events.reset();
+        events.endMeasuring();
         return new StreamedWatchResponse(
                 head.toBuilder().setFragment(fragment).build(), events, eventBytes, fairYield);
     }
