@@ -232,25 +232,30 @@ public final class Client implements AutoCloseable {
             ReqT request,
             RetryPolicy retryPolicy,
             @Nullable Deadline deadline) {
-        return callAsync(method, request, retryPolicy, new Metadata(), deadline);
+        return callAsync(
+                method,
+                request,
+                retryPolicy,
+                new Metadata(),
+                CallOptions.DEFAULT.withDeadline(deadline));
     }
 
     /**
-     * Starts a unary RPC with explicit metadata and deadline, for example on behalf of a proxy's
+     * Starts a unary RPC with explicit metadata and options, for example on behalf of a proxy's
      * client. Otherwise behaves like {@link #callAsync(MethodDescriptor, Object, RetryPolicy)}.
      *
      * @param metadata sent with each attempt, in addition to this client's own metadata; not
      *     modified
-     * @param deadline the deadline for all attempts together; null for none
+     * @param options the deadline applies to all attempts together; the executor is ignored
      */
     public <ReqT, RespT> CompletableFuture<RespT> callAsync(
             MethodDescriptor<ReqT, RespT> method,
             ReqT request,
             RetryPolicy retryPolicy,
             Metadata metadata,
-            @Nullable Deadline deadline) {
+            CallOptions options) {
         RetryingUnaryCall<ReqT, RespT> call =
-                new RetryingUnaryCall<>(this, method, request, retryPolicy, metadata, deadline);
+                new RetryingUnaryCall<>(this, method, request, retryPolicy, metadata, options);
         call.attempt();
         return call.result();
     }

@@ -56,6 +56,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
 
     private final RetryPolicy retryPolicy;
     private final Metadata extraMetadata;
+    private final CallOptions options;
     private final @Nullable Deadline deadline;
     private final CompletableFuture<RespT> result = new CompletableFuture<>();
     private int failedAttempts;
@@ -65,7 +66,7 @@ final class RetryingUnaryCall<ReqT, RespT> {
      * Creates an RPC, which {@link #attempt} starts.
      *
      * @param extraMetadata metadata to send in addition to the client's own
-     * @param deadline the deadline for all attempts together; null for none
+     * @param options the deadline applies to all attempts together
      */
     RetryingUnaryCall(
             Client client,
@@ -73,13 +74,14 @@ final class RetryingUnaryCall<ReqT, RespT> {
             ReqT request,
             RetryPolicy retryPolicy,
             Metadata extraMetadata,
-            @Nullable Deadline deadline) {
+            CallOptions options) {
         this.client = client;
         this.method = method;
         this.request = request;
         this.retryPolicy = retryPolicy;
         this.extraMetadata = extraMetadata;
-        this.deadline = deadline;
+        this.options = options.withExecutor(Runnable::run);
+        this.deadline = options.getDeadline();
         var _ = result.whenComplete((response, failure) -> this.request = null);
     }
 
@@ -128,8 +130,6 @@ final class RetryingUnaryCall<ReqT, RespT> {
         if (message == null || result.isDone()) {
             return;
         }
-        CallOptions options =
-                CallOptions.DEFAULT.withExecutor(Runnable::run).withDeadline(deadline);
         ClientCall<ReqT, RespT> call = connection.newCall(method, options);
         metadata.merge(extraMetadata);
         startAttempt(

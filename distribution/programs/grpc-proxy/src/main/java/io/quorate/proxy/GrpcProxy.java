@@ -12,7 +12,6 @@ import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.memory.ServerMemory;
@@ -80,16 +79,17 @@ public final class GrpcProxy implements AutoCloseable {
     private GrpcProxy(ProxyConfig config) {
         ProxyConfig.UpstreamConfig upstreamConfig = config.upstream();
         Namespace namespace = new Namespace(ByteString.copyFromUtf8(upstreamConfig.namespace()));
-        MemoryPool memory = config.listener().connections().memory().connections();
+        ServerMemory memory = config.listener().connections().memory();
         this.upstream =
                 new Upstream(upstreamConfig.client(), upstreamConfig.syncInterval(), memory);
         this.services = new ProxyServices(upstream, namespace);
-        this.watchCoalescer = new WatchCoalescer(upstream, namespace, memory, metrics);
+        this.watchCoalescer =
+                new WatchCoalescer(upstream, namespace, memory.connections(), metrics);
         this.leaseProxy = new LeaseKeepAliveProxy(upstream);
         this.registration =
                 new Registration(
                         upstream.client(),
-                        services.upstreamCall(KVGrpc.getRangeMethod()),
+                        services.upstreamCall(KVGrpc.getRangeMethod(), Registration.PARSED_COPIES),
                         services.upstreamCall(KVGrpc.getPutMethod()),
                         config.advertisedAddress(),
                         hostName(),
@@ -174,7 +174,8 @@ public final class GrpcProxy implements AutoCloseable {
     }
 
     private void startListeners(ProxyConfig.ListenerConfig listenerConfig) {
-        ProxyHttpEndpoints httpEndpoints = new ProxyHttpEndpoints(upstream, metrics);
+        ServerMemory memory = listenerConfig.connections().memory();
+        ProxyHttpEndpoints httpEndpoints = new ProxyHttpEndpoints(upstream, metrics, memory);
         List<ServerInterceptor> interceptors = new ArrayList<>();
         interceptors.add(new OriginPolicy(Set.of(), Set.of()));
         if (listenerConfig.logRequests()) interceptors.add(new LoggingInterceptor());
@@ -184,7 +185,6 @@ public final class GrpcProxy implements AutoCloseable {
                         .toList();
         HttpRouting.Builder routing = HttpRouting.builder();
         httpEndpoints.addTo(routing);
-        ServerMemory memory = listenerConfig.connections().memory();
         int maxConnections =
                 FileDescriptors.connectionsPerListener(1 + listenerConfig.metrics().size());
         listeners.add(

@@ -51,14 +51,20 @@ final class ProxyServices {
 
     /** Returns a call that forwards a unary method to the cluster, with namespace translation. */
     UnaryCall upstreamCall(MethodDescriptor<?, ?> method) {
-        return namespace.translationFor(method).decorate(upstream.unaryCall(method));
+        return upstreamCall(method, namespace.translationFor(method).responseCopies());
+    }
+
+    /** Like {@link #upstreamCall(MethodDescriptor)}, for a response that is held in more copies. */
+    UnaryCall upstreamCall(MethodDescriptor<?, ?> method, int copies) {
+        return namespace.translationFor(method).decorate(upstream.unaryCall(method, copies));
     }
 
     /** Overrides the handler of a unary method. */
     ProxyServices override(MethodDescriptor<?, ?> method, UnaryCall call) {
         return override(
                 ServerMethodDefinition.create(
-                        RawMarshaller.forMethod(method), new UnaryHandler(call)));
+                        RawMarshaller.forMethod(method),
+                        new UnaryHandler(call, upstream.responseMemory())));
     }
 
     /** Overrides the handler of a method. */
@@ -85,7 +91,7 @@ final class ProxyServices {
     private ServerMethodDefinition<?, ?> passThrough(MethodDescriptor<?, ?> method) {
         ServerCallHandler<byte[], byte[]> handler =
                 method.getType() == MethodDescriptor.MethodType.UNARY
-                        ? new UnaryHandler(upstreamCall(method))
+                        ? new UnaryHandler(upstreamCall(method), upstream.responseMemory())
                         : new StreamForwarder(upstream, method, namespace.translationFor(method));
         return ServerMethodDefinition.create(RawMarshaller.forMethod(method), handler);
     }

@@ -33,6 +33,9 @@ import java.util.concurrent.ExecutionException;
  * format of etcd's gRPC naming, attached to a lease.
  */
 final class Registration implements AutoCloseable {
+    /** How many times their size the registrations occupy once they are parsed. */
+    static final int PARSED_COPIES = 32;
+
     private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
     private static final long RETRY_DELAY_MILLIS = 1000;
 

@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.MessageTranslation;
 import io.quorate.proxy.upstream.RawMarshaller;
+import io.quorate.proxy.upstream.ResponseMemory;
 import io.quorate.proxy.upstream.Upstream;
 
 import java.util.function.UnaryOperator;
@@ -32,7 +33,10 @@ final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
     @Override
     public ServerCall.Listener<byte[]> startCall(
             ServerCall<byte[], byte[]> downstreamCall, Metadata headers) {
-        ClientCall<byte[], byte[]> upstreamCall = upstream.newStreamingCall(method);
+        ClientCall<byte[], byte[]> upstreamCall =
+                upstream.newStreamingCall(
+                        method,
+                        upstream.responseMemory().streamOptions(translation.responseCopies(), 0));
         upstreamCall.start(
                 new ResponseListener(downstreamCall, upstreamCall, translation.response()),
                 CallerMetadata.of(headers).toMetadata());
@@ -107,7 +111,7 @@ final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            downstreamCall.close(status, trailers);
+            downstreamCall.close(ResponseMemory.explain(status), trailers);
         }
     }
 }

@@ -9,12 +9,14 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.proxy.upstream.CallerMetadata;
+import io.quorate.proxy.upstream.ResponseMemory;
 import io.quorate.proxy.upstream.UnaryCall;
 
 import org.jspecify.annotations.Nullable;
 
 /** Serves a unary method by blocking the call's thread on a {@link UnaryCall}. */
-record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byte[]> {
+record UnaryHandler(UnaryCall delegate, ResponseMemory memory)
+        implements ServerCallHandler<byte[], byte[]> {
     @Override
     public ServerCall.Listener<byte[]> startCall(
             ServerCall<byte[], byte[]> call, Metadata headers) {
@@ -45,14 +47,15 @@ record UnaryHandler(UnaryCall delegate) implements ServerCallHandler<byte[], byt
     }
 
     private void respond(ServerCall<byte[], byte[]> call, byte[] request, CallerMetadata caller) {
-        byte[] response;
         try {
-            response = delegate.invoke(request, caller);
+            memory.forward(delegate, request, caller, response -> send(call, response));
         } catch (StatusRuntimeException failure) {
             Metadata trailers = failure.getTrailers();
             call.close(failure.getStatus(), trailers == null ? new Metadata() : trailers);
-            return;
         }
+    }
+
+    private static void send(ServerCall<byte[], byte[]> call, byte[] response) {
         SendBatch.run(() -> {
             call.sendHeaders(new Metadata());
             call.sendMessage(response);

@@ -15,8 +15,6 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.api.http.grpc.server.GrpcServerSettings;
-import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchGrpc;
@@ -31,8 +29,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Tests that watches and upstream streams are charged to the proxy's memory budget. */
@@ -45,23 +41,9 @@ final class ProxyMemoryTest {
     private final MemoryBudget budget = MemoryBudget.ofHeap(16 << 20);
     private final MemoryPool pool = budget.connections();
     private final TestMember member = new TestMember();
-    private final GrpcProxy proxy = startProxy();
+    private final GrpcProxy proxy =
+            TestProxies.start(ClientConfig.of(member.openListener().endpoint()), budget);
     private final Client client = TestMember.connectClient(proxy.address().text());
-
-    private GrpcProxy startProxy() {
-        ProxyConfig config = TestProxies.config(ClientConfig.of(member.openListener().endpoint()));
-        return GrpcProxy.start(
-                new ProxyConfig(
-                        new ProxyConfig.ListenerConfig(
-                                config.listener().listen(),
-                                List.of(),
-                                Optional.empty(),
-                                GrpcServerSettings.DEFAULTS.withMemory(new ServerMemory(budget)),
-                                false),
-                        config.upstream(),
-                        config.advertisedAddress(),
-                        config.registry()));
-    }
 
     @AfterEach
     void awaitRelease() {

@@ -2,7 +2,9 @@ package io.quorate.proxy;
 
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.memory.ServerMemory;
 
 import java.time.Duration;
 import java.util.List;
@@ -14,6 +16,22 @@ public final class TestProxies {
 
     public static GrpcProxy start(ClientConfig upstreamConfig) {
         return GrpcProxy.start(config(upstreamConfig));
+    }
+
+    /** Starts a proxy with its own memory budget. */
+    static GrpcProxy start(ClientConfig upstreamConfig, MemoryBudget budget) {
+        ProxyConfig config = config(upstreamConfig);
+        return GrpcProxy.start(
+                new ProxyConfig(
+                        new ProxyConfig.ListenerConfig(
+                                config.listener().listen(),
+                                List.of(),
+                                Optional.empty(),
+                                GrpcServerSettings.DEFAULTS.withMemory(new ServerMemory(budget)),
+                                false),
+                        config.upstream(),
+                        config.advertisedAddress(),
+                        config.registry()));
     }
 
     static ProxyConfig config(ClientConfig upstreamConfig) {

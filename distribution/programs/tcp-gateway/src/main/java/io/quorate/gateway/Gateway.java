@@ -9,6 +9,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -18,6 +19,13 @@ import java.util.concurrent.ThreadLocalRandom;
 final class Gateway implements AutoCloseable {
     private static final int MAX_RELAY_THREADS = 4;
 
+    /** The heap per client: two channels, the least unwritten data of each, and headroom. */
+    private static final int CONNECTION_BYTES = 6 << 10;
+
+    private static final int MAX_CONNECTIONS =
+            Math.clamp(Runtime.getRuntime().maxMemory() / CONNECTION_BYTES, 1, Integer.MAX_VALUE);
+
+    private final Semaphore connectionPermits = new Semaphore(MAX_CONNECTIONS);
     private final ServerSocketChannel listener;
     private final EndpointSelector selector;
     private final Duration retryDelay;
@@ -39,7 +47,9 @@ final class Gateway implements AutoCloseable {
         relays =
                 new RelayThread
                         [Math.min(MAX_RELAY_THREADS, Runtime.getRuntime().availableProcessors())];
-        for (int i = 0; i < relays.length; i++) relays[i] = new RelayThread("relay-" + i);
+        for (int i = 0; i < relays.length; i++) {
+            relays[i] = new RelayThread("relay-" + i, connectionPermits::release);
+        }
         acceptThread = Thread.ofPlatform().name("accept").start(this::acceptLoop);
         probeThread = Thread.ofVirtual().name("probe").start(this::probeInactiveEndpoints);
     }
@@ -91,6 +101,10 @@ final class Gateway implements AutoCloseable {
         for (int acceptCount = 0; true; acceptCount++) {
             try {
                 SocketChannel client = listener.accept();
+                if (!connectionPermits.tryAcquire()) {
+                    rejectConnection(client);
+                    continue;
+                }
                 RelayThread relay = relays[Math.floorMod(acceptCount, relays.length)];
                 Thread.startVirtualThread(() -> forward(client, relay));
             } catch (ClosedChannelException e) {
@@ -105,6 +119,16 @@ final class Gateway implements AutoCloseable {
                 sleep(Duration.ofMillis(100));
             }
         }
+    }
+
+    /** Closes a connection above the limit. The pause limits the rate of the log messages. */
+    private void rejectConnection(SocketChannel client) {
+        RelayThread.closeQuietly(client);
+        log.log(
+                "warn",
+                "too many connections; add a gateway, or raise -Xmx in QUORATE_JAVA_OPTS",
+                line -> line.with("limit", Integer.toString(MAX_CONNECTIONS)));
+        sleep(Duration.ofMillis(100));
     }
 
     private void forward(SocketChannel client, RelayThread relay) {
@@ -124,6 +148,7 @@ final class Gateway implements AutoCloseable {
             // The client has already disconnected.
         }
         RelayThread.closeQuietly(client);
+        connectionPermits.release();
     }
 
     private void deactivate(MemberEndpoint endpoint, IOException failure) {

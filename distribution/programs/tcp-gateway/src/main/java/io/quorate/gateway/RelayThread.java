@@ -9,26 +9,40 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Copies bytes between many pairs of connections on one selector thread, with one read and one
  * write per burst of data. The bytes are not inspected.
  *
  * <p>A slow receiver applies backpressure: at most one buffer of unwritten data is kept, and the
- * sender is not read until that buffer is flushed.
+ * sender is not read until that buffer is flushed. The more such data is on the heap, the less is
+ * read at a time, so that a further slow receiver costs as little as 1 KiB.
  */
 final class RelayThread implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
     private static final int MAX_BUFFERS = 16;
+    private static final int MIN_READ_BYTES = 1 << 10;
+
+    /** The unwritten data on the heap at which reads have shrunk to their minimum. */
+    private static final int HEAP_BUDGET_BYTES = 2 << 20;
 
     private final Selector selector;
     private final ArrayDeque<ByteBuffer> bufferPool = new ArrayDeque<>();
     private int allocatedBuffers;
+    private final AtomicLong heapBytes = new AtomicLong();
+    private final Runnable onPairClosed;
     private final Queue<List<SocketChannel>> pendingPairs = new ConcurrentLinkedQueue<>();
     private final Thread thread;
     private volatile boolean closed;
 
-    RelayThread(String name) throws IOException {
+    /**
+     * Starts the thread.
+     *
+     * @param onPairClosed called once for each pair that is added; must not block
+     */
+    RelayThread(String name, Runnable onPairClosed) throws IOException {
+        this.onPairClosed = onPairClosed;
         selector = Selector.open();
         thread = Thread.ofPlatform().daemon().name(name).start(this::run);
     }
@@ -49,9 +63,15 @@ final class RelayThread implements AutoCloseable {
         return allocatedBuffers - bufferPool.size();
     }
 
+    /** Returns the size of the unwritten data on the heap. */
+    long heapBytes() {
+        return heapBytes.get();
+    }
+
     private void closePendingPairs() {
         for (var pair = pendingPairs.poll(); pair != null; pair = pendingPairs.poll()) {
             pair.forEach(RelayThread::closeQuietly);
+            onPairClosed.run();
         }
     }
 
@@ -103,6 +123,10 @@ final class RelayThread implements AutoCloseable {
         return bufferPool.pop().clear();
     }
 
+    private int readLimit() {
+        return Math.clamp((HEAP_BUDGET_BYTES - heapBytes()) / 8, MIN_READ_BYTES, BUFFER_BYTES);
+    }
+
     /**
      * Retains unwritten data. Once the pool is exhausted, the data is copied to the heap so that
      * the direct buffer can be reused.
@@ -111,6 +135,7 @@ final class RelayThread implements AutoCloseable {
         if (allocatedBuffers < MAX_BUFFERS || !bufferPool.isEmpty()) return buffer;
         ByteBuffer copy = ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
         bufferPool.push(buffer);
+        heapBytes.addAndGet(copy.capacity());
         return copy;
     }
 
@@ -156,7 +181,7 @@ final class RelayThread implements AutoCloseable {
 
         /** Reads the available bytes and writes them to the peer. */
         void forward() throws IOException {
-            ByteBuffer buffer = acquireBuffer();
+            ByteBuffer buffer = acquireBuffer().limit(readLimit());
             try {
                 inputClosed = channel.read(buffer) < 0;
                 buffer.flip();
@@ -207,8 +232,10 @@ final class RelayThread implements AutoCloseable {
         }
 
         void closeBoth() {
+            if (!channel.isOpen()) return;
             close();
             peer.close();
+            onPairClosed.run();
         }
 
         private void close() {
@@ -217,7 +244,11 @@ final class RelayThread implements AutoCloseable {
         }
 
         private void releaseUnwrittenData() {
-            if (unwrittenData.isDirect()) bufferPool.push(unwrittenData);
+            if (unwrittenData.isDirect()) {
+                bufferPool.push(unwrittenData);
+            } else {
+                heapBytes.addAndGet(-unwrittenData.capacity());
+            }
             unwrittenData = EMPTY;
         }
     }

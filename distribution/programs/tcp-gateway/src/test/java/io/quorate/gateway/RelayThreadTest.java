@@ -2,6 +2,7 @@ package io.quorate.gateway;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,9 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Tests that channels and buffers are released when a relayed connection ends abnormally. */
 @Timeout(60)
@@ -27,7 +31,10 @@ class RelayThreadTest {
     @AutoClose private final SocketChannel clientSide = listener.accept();
     @AutoClose private final SocketChannel server = SocketChannel.open(listener.getLocalAddress());
     @AutoClose private final SocketChannel serverSide = listener.accept();
-    @AutoClose private final RelayThread relay = new RelayThread("relay");
+    private final AtomicInteger closedPairs = new AtomicInteger();
+
+    @AutoClose
+    private final RelayThread relay = new RelayThread("relay", closedPairs::incrementAndGet);
 
     RelayThreadTest() throws IOException {}
 
@@ -39,6 +46,7 @@ class RelayThreadTest {
 
         relay.close();
 
+        assertEquals(1, closedPairs.get());
         assertEquals(0, relay.buffersInUse());
     }
 
@@ -60,6 +68,42 @@ class RelayThreadTest {
         relay.close();
 
         assertEquals(0, relay.buffersInUse());
+    }
+
+    @Test
+    void stalledReceiversHoldBoundedMemory() throws IOException {
+        int count = 64;
+        List<SocketChannel> channels = new ArrayList<>();
+        try {
+            for (int i = 0; i < count; i++) addStalledPair(channels);
+            // Without a limit, each would hold about 100 KiB.
+            assertTrue(relay.heapBytes() < (2 << 20) + count * 1024, "" + relay.heapBytes());
+        } finally {
+            relay.close();
+            channels.forEach(RelayThread::closeQuietly);
+        }
+        assertEquals(0, relay.heapBytes());
+        assertEquals(count, closedPairs.get());
+    }
+
+    /** Adds a pair whose receiver never reads, and waits until the relay has read from it. */
+    private void addStalledPair(List<SocketChannel> channels) throws IOException {
+        SocketChannel sender = SocketChannel.open(listener.getLocalAddress());
+        SocketChannel senderSide = listener.accept();
+        SocketChannel receiver = SocketChannel.open(listener.getLocalAddress());
+        SocketChannel receiverSide = listener.accept();
+        channels.addAll(List.of(sender, receiver));
+        ByteBuffer data = ByteBuffer.allocate(1 << 20);
+        receiverSide.setOption(StandardSocketOptions.SO_SNDBUF, 4096).configureBlocking(false);
+        while (receiverSide.write(data.clear()) > 0) {
+            // Fills the socket buffers.
+        }
+        sender.configureBlocking(false);
+        sender.write(data.clear());
+        relay.add(senderSide, receiverSide);
+        receiver.write(ByteBuffer.allocate(1));
+        sender.configureBlocking(true);
+        assertEquals(1, sender.read(ByteBuffer.allocate(1)));
     }
 
     @Test

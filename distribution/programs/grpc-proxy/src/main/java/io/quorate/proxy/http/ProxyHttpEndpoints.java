@@ -7,6 +7,8 @@ import io.helidon.http.Status;
 import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.filter.ConnectionCloseFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.MetricRegistry;
@@ -23,11 +25,16 @@ public final class ProxyHttpEndpoints {
     private static final Header PROMETHEUS_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain; version=0.0.4");
 
+    /** Allowance for a member's metrics, which are held as bytes, as text and as bytes again. */
+    private static final int MEMBER_METRICS_BYTES = 1 << 20;
+
     private final Upstream upstream;
+    private final ServerMemory memory;
     private final MetricRegistry metrics;
     private final MemberHttpClient memberClient;
 
-    public ProxyHttpEndpoints(Upstream upstream, MetricRegistry metrics) {
+    public ProxyHttpEndpoints(Upstream upstream, MetricRegistry metrics, ServerMemory memory) {
+        this.memory = memory;
         this.upstream = upstream;
         this.metrics = metrics;
         this.memberClient = new MemberHttpClient(upstream.client());
@@ -47,7 +54,15 @@ public final class ProxyHttpEndpoints {
     }
 
     private void serveMemberMetrics(ServerRequest request, ServerResponse response) {
-        try {
+        try (var charge = new BufferCharge(memory)) {
+            if (!charge.tryResize(MEMBER_METRICS_BYTES, ServerMemory.Priority.RELAYED)) {
+                PlainResponses.sendError(
+                        request,
+                        response,
+                        Status.TOO_MANY_REQUESTS_429,
+                        ServerMemory.OVERLOAD_MESSAGE);
+                return;
+            }
             String body = memberClient.get("/metrics");
             response.header(PROMETHEUS_CONTENT_TYPE);
             PlainResponses.send(request, response, body);

@@ -39,7 +39,7 @@ import java.util.function.LongSupplier;
 public final class RangeCache {
     private static final int MAX_ENTRIES = 2048;
     private static final long MAX_TOTAL_BYTES =
-            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
+            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
     private static final int MAX_RESPONSE_BYTES = 1 << 20;
     private static final long MAX_AGE_NANOS = Duration.ofMinutes(1).toNanos();
 

@@ -1,6 +1,9 @@
 package io.quorate.proxy.namespace;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 
 import io.grpc.MethodDescriptor;
 import io.quorate.api.client.Keys;
@@ -17,7 +20,6 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.RequestOp;
-import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.WatchCreateRequest;
@@ -37,11 +39,8 @@ import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.api.proto.lock.UnlockResponse;
-import io.quorate.api.proto.mvcc.Event;
-import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.proxy.upstream.MessageTranslation;
 
-import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
@@ -69,115 +68,92 @@ public final class Namespace {
         return Map.ofEntries(
                 entry(
                         KVGrpc.getRangeMethod(),
-                        MessageTranslation.of(
-                                RangeRequest.parser(),
-                                this::translateRangeRequest,
-                                RangeResponse.parser(),
-                                this::translateRangeResponse)),
+                        RangeRequest.parser(),
+                        this::translateRangeRequest,
+                        RangeResponse.getDescriptor()),
                 entry(
                         KVGrpc.getRangeStreamMethod(),
-                        MessageTranslation.of(
-                                RangeRequest.parser(),
-                                this::translateRangeRequest,
-                                RangeStreamResponse.parser(),
-                                this::translateRangeStreamResponse)),
+                        RangeRequest.parser(),
+                        this::translateRangeRequest,
+                        RangeStreamResponse.getDescriptor()),
                 entry(
                         KVGrpc.getPutMethod(),
-                        MessageTranslation.of(
-                                PutRequest.parser(),
-                                this::translatePutRequest,
-                                PutResponse.parser(),
-                                this::translatePutResponse)),
+                        PutRequest.parser(),
+                        this::translatePutRequest,
+                        PutResponse.getDescriptor()),
                 entry(
                         KVGrpc.getDeleteRangeMethod(),
-                        MessageTranslation.of(
-                                DeleteRangeRequest.parser(),
-                                this::translateDeleteRequest,
-                                DeleteRangeResponse.parser(),
-                                this::translateDeleteResponse)),
+                        DeleteRangeRequest.parser(),
+                        this::translateDeleteRequest,
+                        DeleteRangeResponse.getDescriptor()),
                 entry(
                         KVGrpc.getTxnMethod(),
-                        MessageTranslation.of(
-                                TxnRequest.parser(),
-                                this::translateTxnRequest,
-                                TxnResponse.parser(),
-                                this::translateTxnResponse)),
+                        TxnRequest.parser(),
+                        this::translateTxnRequest,
+                        TxnResponse.getDescriptor()),
                 entry(
                         LeaseGrpc.getLeaseTimeToLiveMethod(),
-                        MessageTranslation.of(
-                                LeaseTimeToLiveRequest.parser(),
-                                UnaryOperator.identity(),
-                                LeaseTimeToLiveResponse.parser(),
-                                this::translateTimeToLiveResponse)),
+                        LeaseTimeToLiveRequest.parser(),
+                        UnaryOperator.identity(),
+                        LeaseTimeToLiveResponse.getDescriptor()),
                 entry(
                         LockGrpc.getLockMethod(),
-                        MessageTranslation.of(
-                                LockRequest.parser(),
-                                lock -> lock.toBuilder().setName(addPrefix(lock.getName())).build(),
-                                LockResponse.parser(),
-                                message ->
-                                        message.toBuilder()
-                                                .setKey(stripPrefix(message.getKey()))
-                                                .build())),
+                        LockRequest.parser(),
+                        request ->
+                                request.toBuilder().setName(addPrefix(request.getName())).build(),
+                        LockResponse.getDescriptor()),
                 entry(
                         LockGrpc.getUnlockMethod(),
-                        MessageTranslation.of(
-                                UnlockRequest.parser(),
-                                message ->
-                                        message.toBuilder()
-                                                .setKey(addPrefix(message.getKey()))
-                                                .build(),
-                                UnlockResponse.parser(),
-                                UnaryOperator.identity())),
+                        UnlockRequest.parser(),
+                        request -> request.toBuilder().setKey(addPrefix(request.getKey())).build(),
+                        UnlockResponse.getDescriptor()),
                 entry(
                         ElectionGrpc.getCampaignMethod(),
-                        MessageTranslation.of(
-                                CampaignRequest.parser(),
-                                request ->
-                                        request.toBuilder()
-                                                .setName(addPrefix(request.getName()))
-                                                .build(),
-                                CampaignResponse.parser(),
-                                response ->
-                                        response.toBuilder()
-                                                .setLeader(
-                                                        translateLeaderKey(
-                                                                response.getLeader(),
-                                                                this::stripPrefix))
-                                                .build())),
+                        CampaignRequest.parser(),
+                        request ->
+                                request.toBuilder().setName(addPrefix(request.getName())).build(),
+                        CampaignResponse.getDescriptor()),
                 entry(
                         ElectionGrpc.getProclaimMethod(),
-                        MessageTranslation.of(
-                                ProclaimRequest.parser(),
-                                request ->
-                                        request.toBuilder()
-                                                .setLeader(
-                                                        translateLeaderKey(
-                                                                request.getLeader(),
-                                                                this::addPrefix))
-                                                .build(),
-                                ProclaimResponse.parser(),
-                                UnaryOperator.identity())),
+                        ProclaimRequest.parser(),
+                        request ->
+                                request.toBuilder()
+                                        .setLeader(translateLeaderKey(request.getLeader()))
+                                        .build(),
+                        ProclaimResponse.getDescriptor()),
                 entry(
                         ElectionGrpc.getResignMethod(),
-                        MessageTranslation.of(
-                                ResignRequest.parser(),
-                                request ->
-                                        request.toBuilder()
-                                                .setLeader(
-                                                        translateLeaderKey(
-                                                                request.getLeader(),
-                                                                this::addPrefix))
-                                                .build(),
-                                ResignResponse.parser(),
-                                UnaryOperator.identity())),
-                entry(ElectionGrpc.getLeaderMethod(), leaderTranslation()),
-                entry(ElectionGrpc.getObserveMethod(), leaderTranslation()));
+                        ResignRequest.parser(),
+                        request ->
+                                request.toBuilder()
+                                        .setLeader(translateLeaderKey(request.getLeader()))
+                                        .build(),
+                        ResignResponse.getDescriptor()),
+                entry(
+                        ElectionGrpc.getLeaderMethod(),
+                        LeaderRequest.parser(),
+                        request ->
+                                request.toBuilder().setName(addPrefix(request.getName())).build(),
+                        LeaderResponse.getDescriptor()),
+                entry(
+                        ElectionGrpc.getObserveMethod(),
+                        LeaderRequest.parser(),
+                        request ->
+                                request.toBuilder().setName(addPrefix(request.getName())).build(),
+                        LeaderResponse.getDescriptor()));
     }
 
-    private static Map.Entry<String, MessageTranslation> entry(
-            MethodDescriptor<?, ?> method, MessageTranslation translation) {
-        return Map.entry(method.getFullMethodName(), translation);
+    private <ReqT extends Message> Map.Entry<String, MessageTranslation> entry(
+            MethodDescriptor<ReqT, ?> method,
+            Parser<ReqT> requestParser,
+            UnaryOperator<ReqT> request,
+            Descriptor responseType) {
+        return Map.entry(
+                method.getFullMethodName(),
+                MessageTranslation.of(
+                        requestParser,
+                        request,
+                        response -> PrefixStripper.strip(prefix, responseType, response)));
     }
 
     /** Returns the translation for the messages of a method. */
@@ -206,19 +182,7 @@ public final class Namespace {
         return end.equals(Keys.unboundedEnd()) ? Keys.prefixEnd(prefix) : addPrefix(end);
     }
 
-    private ByteString stripPrefix(ByteString key) {
-        return key.startsWith(prefix) ? key.substring(prefix.size()) : key;
-    }
-
-    private KeyValue stripPrefix(KeyValue kv) {
-        return kv.toBuilder().setKey(stripPrefix(kv.getKey())).build();
-    }
-
-    private List<KeyValue> stripPrefix(List<KeyValue> keyValues) {
-        return keyValues.stream().map(this::stripPrefix).toList();
-    }
-
-    // ---- requests and responses
+    // ---- requests
 
     private RangeRequest translateRangeRequest(RangeRequest range) {
         return range.toBuilder()
@@ -227,40 +191,14 @@ public final class Namespace {
                 .build();
     }
 
-    private RangeResponse translateRangeResponse(RangeResponse response) {
-        return response.toBuilder()
-                .clearKvs()
-                .addAllKvs(stripPrefix(response.getKvsList()))
-                .build();
-    }
-
-    private RangeStreamResponse translateRangeStreamResponse(RangeStreamResponse chunk) {
-        return chunk.toBuilder()
-                .setRangeResponse(translateRangeResponse(chunk.getRangeResponse()))
-                .build();
-    }
-
     private PutRequest translatePutRequest(PutRequest put) {
         return put.toBuilder().setKey(addPrefixUnlessEmpty(put.getKey())).build();
-    }
-
-    private PutResponse translatePutResponse(PutResponse response) {
-        return response.hasPrevKv()
-                ? response.toBuilder().setPrevKv(stripPrefix(response.getPrevKv())).build()
-                : response;
     }
 
     private DeleteRangeRequest translateDeleteRequest(DeleteRangeRequest delete) {
         return delete.toBuilder()
                 .setKey(addPrefixUnlessEmpty(delete.getKey()))
                 .setRangeEnd(translateRangeEnd(delete.getRangeEnd()))
-                .build();
-    }
-
-    private DeleteRangeResponse translateDeleteResponse(DeleteRangeResponse response) {
-        return response.toBuilder()
-                .clearPrevKvs()
-                .addAllPrevKvs(stripPrefix(response.getPrevKvsList()))
                 .build();
     }
 
@@ -299,59 +237,11 @@ public final class Namespace {
         return builder.build();
     }
 
-    private TxnResponse translateTxnResponse(TxnResponse response) {
-        return response.toBuilder()
-                .clearResponses()
-                .addAllResponses(
-                        response.getResponsesList().stream()
-                                .map(this::translateResponseOp)
-                                .toList())
-                .build();
-    }
-
-    private ResponseOp translateResponseOp(ResponseOp response) {
-        ResponseOp.Builder builder = response.toBuilder();
-        switch (response.getResponseCase()) {
-            case RESPONSE_RANGE ->
-                    builder.setResponseRange(translateRangeResponse(response.getResponseRange()));
-            case RESPONSE_PUT ->
-                    builder.setResponsePut(translatePutResponse(response.getResponsePut()));
-            case RESPONSE_DELETE_RANGE ->
-                    builder.setResponseDeleteRange(
-                            translateDeleteResponse(response.getResponseDeleteRange()));
-            case RESPONSE_TXN ->
-                    builder.setResponseTxn(translateTxnResponse(response.getResponseTxn()));
-            case RESPONSE_NOT_SET -> {}
-        }
-        return builder.build();
-    }
-
-    /** Hides the lease's keys outside the namespace. */
-    private LeaseTimeToLiveResponse translateTimeToLiveResponse(LeaseTimeToLiveResponse response) {
-        return response.toBuilder()
-                .clearKeys()
-                .addAllKeys(
-                        response.getKeysList().stream()
-                                .filter(key -> key.startsWith(prefix))
-                                .map(this::stripPrefix)
-                                .toList())
-                .build();
-    }
-
-    private static LeaderKey translateLeaderKey(
-            LeaderKey leader, UnaryOperator<ByteString> mapper) {
+    private LeaderKey translateLeaderKey(LeaderKey leader) {
         return leader.toBuilder()
-                .setName(mapper.apply(leader.getName()))
-                .setKey(mapper.apply(leader.getKey()))
+                .setName(addPrefix(leader.getName()))
+                .setKey(addPrefix(leader.getKey()))
                 .build();
-    }
-
-    private MessageTranslation leaderTranslation() {
-        return MessageTranslation.of(
-                LeaderRequest.parser(),
-                request -> request.toBuilder().setName(addPrefix(request.getName())).build(),
-                LeaderResponse.parser(),
-                response -> response.toBuilder().setKv(stripPrefix(response.getKv())).build());
     }
 
     // ---- watches
@@ -368,23 +258,10 @@ public final class Namespace {
                 .build();
     }
 
-    /** Translates a serialized watch response. */
+    /** Translates a serialized watch response, and may overwrite it. */
     public byte[] translateWatchResponse(byte[] message) {
-        if (prefix.isEmpty()) {
-            return message;
-        }
-        WatchResponse response = MessageTranslation.parse(WatchResponse.parser(), message);
-        return response.toBuilder()
-                .clearEvents()
-                .addAllEvents(response.getEventsList().stream().map(this::translateEvent).toList())
-                .build()
-                .toByteArray();
-    }
-
-    private Event translateEvent(Event event) {
-        Event.Builder builder = event.toBuilder().setKv(stripPrefix(event.getKv()));
-        return event.hasPrevKv()
-                ? builder.setPrevKv(stripPrefix(event.getPrevKv())).build()
-                : builder.build();
+        return prefix.isEmpty()
+                ? message
+                : PrefixStripper.strip(prefix, WatchResponse.getDescriptor(), message);
     }
 }

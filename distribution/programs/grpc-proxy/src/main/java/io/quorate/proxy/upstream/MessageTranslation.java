@@ -12,24 +12,24 @@ import java.util.function.UnaryOperator;
  * Rewrites the serialized messages of a method.
  *
  * @param request rewrites a client's request for the member
- * @param response rewrites a member's response for the client
+ * @param response rewrites a member's response for the client, with at most one copy
  */
 public record MessageTranslation(UnaryOperator<byte[]> request, UnaryOperator<byte[]> response) {
     public static final MessageTranslation NONE =
             new MessageTranslation(UnaryOperator.identity(), UnaryOperator.identity());
 
-    public static <ReqT extends MessageLite, RespT extends MessageLite> MessageTranslation of(
+    /** Returns a translation that parses requests. */
+    public static <ReqT extends MessageLite> MessageTranslation of(
             Parser<ReqT> requestParser,
             UnaryOperator<ReqT> request,
-            Parser<RespT> responseParser,
-            UnaryOperator<RespT> response) {
+            UnaryOperator<byte[]> response) {
         return new MessageTranslation(
-                toBytesOperator(requestParser, request), toBytesOperator(responseParser, response));
+                bytes -> request.apply(parse(requestParser, bytes)).toByteArray(), response);
     }
 
-    private static <M extends MessageLite> UnaryOperator<byte[]> toBytesOperator(
-            Parser<M> parser, UnaryOperator<M> mapper) {
-        return bytes -> mapper.apply(parse(parser, bytes)).toByteArray();
+    /** Returns how many times its size a response occupies while it is translated. */
+    public int responseCopies() {
+        return this == NONE ? 1 : 2;
     }
 
     /**

@@ -3,12 +3,14 @@ package io.quorate.proxy.upstream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 
+import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.http.MessageTooLargeException;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 
 import org.jspecify.annotations.Nullable;
@@ -34,7 +36,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param <RespT> the parsed response type
  */
 public final class ReconnectingStream<RespT> {
-    /** Callbacks of the stream. All except {@link #parse} are invoked with the monitor held. */
+    /** Callbacks of the stream. They are invoked with the monitor held, unless stated otherwise. */
     public interface Handler<RespT> {
         /** Returns whether the stream should be connected. */
         boolean needsStream();
@@ -58,8 +60,20 @@ public final class ReconnectingStream<RespT> {
             return false;
         }
 
-        /** Called before {@link #onDisconnected} if a message exceeded a size limit. */
-        default void onMessageTooLarge(String reason) {}
+        /** Returns the options of a new connection. Called without the monitor. */
+        default CallOptions callOptions() {
+            return CallOptions.DEFAULT;
+        }
+
+        /** Called before {@link #onDisconnected} if a request exceeded a size limit. */
+        default void onRequestTooLarge(String reason) {}
+
+        /**
+         * Called before {@link #onDisconnected} if a response exceeded a size limit.
+         *
+         * @param head the first bytes of the response; possibly none
+         */
+        default void onResponseTooLarge(byte[] head, String reason) {}
 
         /** Called when the connection is lost. Requests without a response must be resent. */
         void onDisconnected();
@@ -77,6 +91,9 @@ public final class ReconnectingStream<RespT> {
     private static final long INITIAL_BACKOFF_MILLIS = 25;
 
     private static final long MAX_BACKOFF_MILLIS = 1000;
+
+    /** Lack of memory counts as this many failures, so that the retry waits about 300 ms. */
+    private static final int OVERLOAD_FAILURES = 6;
 
     /** How long the cluster may be without a leader before streams that require a leader fail. */
     private static final long MAX_LEADERLESS_NANOS = Duration.ofSeconds(3).toNanos();
@@ -203,7 +220,8 @@ public final class ReconnectingStream<RespT> {
             if (consecutiveFailures > 1) {
                 Thread.sleep(backoffMillis(consecutiveFailures));
             }
-            Connection newConnection = new Connection(upstream.newStreamingCall(method));
+            Connection newConnection =
+                    new Connection(upstream.newStreamingCall(method, handler.callOptions()));
             synchronized (monitor) {
                 connection = newConnection;
                 paused = false;
@@ -238,11 +256,16 @@ public final class ReconnectingStream<RespT> {
                     "lost stream to member; reconnecting to another member",
                     LogFields.of("method", method.getFullMethodName(), "error", status.toString()));
         }
+        if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+            consecutiveFailures = Math.max(consecutiveFailures, OVERLOAD_FAILURES);
+        }
         String reason = status.getDescription();
-        if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+        if (status.getCause() instanceof MessageTooLargeException tooLarge) {
+            handler.onResponseTooLarge(tooLarge.head(), String.valueOf(reason));
+        } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED
                 && reason != null
                 && reason.contains("larger than max")) {
-            handler.onMessageTooLarge(reason);
+            handler.onRequestTooLarge(reason);
         }
         if (isPermanent(status)) {
             handler.onRejected(status);

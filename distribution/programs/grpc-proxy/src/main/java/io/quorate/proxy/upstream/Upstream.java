@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
@@ -13,6 +12,7 @@ import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
@@ -68,16 +68,18 @@ public final class Upstream implements AutoCloseable {
 
     private final Client client;
     private final MemoryPool streamMemory;
+    private final ResponseMemory responseMemory;
     private final Optional<Thread> syncThread;
 
     /**
      * Creates the client.
      *
      * @param syncInterval how often to refresh the endpoints from the member list; zero to disable
-     * @param streamMemory the pool that each {@link ReconnectingStream} is charged to
+     * @param memory what responses and each {@link ReconnectingStream} are charged to
      */
-    public Upstream(ClientConfig config, Duration syncInterval, MemoryPool streamMemory) {
-        this.streamMemory = streamMemory;
+    public Upstream(ClientConfig config, Duration syncInterval, ServerMemory memory) {
+        this.streamMemory = memory.connections();
+        this.responseMemory = new ResponseMemory(memory, config.maxReceiveBytes());
         this.client = Client.connect(config);
         this.syncThread =
                 syncInterval.isPositive()
@@ -91,6 +93,10 @@ public final class Upstream implements AutoCloseable {
     /** Returns the underlying client, for the proxy's own requests. */
     public Client client() {
         return client;
+    }
+
+    public ResponseMemory responseMemory() {
+        return responseMemory;
     }
 
     MemoryPool streamMemory() {
@@ -125,7 +131,8 @@ public final class Upstream implements AutoCloseable {
                             HEALTH_PROBE,
                             RetryPolicy.IDEMPOTENT,
                             CallerMetadata.PROXY.toMetadata(),
-                            Deadline.after(HEALTH_PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)));
+                            CallOptions.DEFAULT.withDeadlineAfter(
+                                    HEALTH_PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)));
             return "";
         } catch (StatusRuntimeException e) {
             String description = String.valueOf(e.getStatus().getDescription());
@@ -138,14 +145,19 @@ public final class Upstream implements AutoCloseable {
         }
     }
 
-    /** Returns a call that forwards a unary method with the caller's metadata. */
-    public UnaryCall unaryCall(MethodDescriptor<?, ?> method) {
+    /**
+     * Returns a call that forwards a unary method with the caller's metadata.
+     *
+     * @param copies how many times its size a response occupies while it is processed
+     */
+    public UnaryCall unaryCall(MethodDescriptor<?, ?> method, int copies) {
         MethodDescriptor<byte[], byte[]> rawMethod = RawMarshaller.forMethod(method);
         RetryPolicy retryPolicy =
                 IDEMPOTENT_METHODS.contains(method.getFullMethodName())
                         ? RetryPolicy.IDEMPOTENT
                         : RetryPolicy.NON_IDEMPOTENT;
-        return (request, caller) -> call(rawMethod, request, retryPolicy, caller);
+        return (request, caller) ->
+                call(rawMethod, request, retryPolicy, caller, responseMemory.unaryOptions(copies));
     }
 
     /**
@@ -157,15 +169,22 @@ public final class Upstream implements AutoCloseable {
             MethodDescriptor<ReqT, RespT> method,
             ReqT request,
             RetryPolicy retryPolicy,
-            CallerMetadata caller) {
+            CallerMetadata caller,
+            CallOptions options) {
         Context context = Context.current();
         CompletableFuture<RespT> future =
                 client.callAsync(
-                        method, request, retryPolicy, caller.toMetadata(), context.getDeadline());
+                        method,
+                        request,
+                        retryPolicy,
+                        caller.toMetadata(),
+                        options.withDeadline(context.getDeadline()));
         Context.CancellationListener onCancel = cancelled -> future.cancel(false);
         context.addListener(onCancel, Runnable::run);
         try {
             return Client.await(future);
+        } catch (StatusRuntimeException e) {
+            throw ResponseMemory.explain(e.getStatus()).asRuntimeException(e.getTrailers());
         } finally {
             context.removeListener(onCancel);
         }
@@ -178,9 +197,9 @@ public final class Upstream implements AutoCloseable {
      * @throws io.grpc.StatusRuntimeException if no member is reachable
      */
     public <ReqT, RespT> ClientCall<ReqT, RespT> newStreamingCall(
-            MethodDescriptor<ReqT, RespT> method) {
+            MethodDescriptor<ReqT, RespT> method, CallOptions options) {
         var deadline = Context.current().getDeadline();
-        return client.channel(deadline).newCall(method, CallOptions.DEFAULT.withDeadline(deadline));
+        return client.channel(deadline).newCall(method, options.withDeadline(deadline));
     }
 
     @Override

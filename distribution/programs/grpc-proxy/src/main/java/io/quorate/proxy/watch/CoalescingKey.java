@@ -25,11 +25,16 @@ record CoalescingKey(WatchCreateRequest template, boolean leaderRequired) {
 
     /**
      * Returns the upstream create request. It always enables progress notifications, because a
-     * watch that joins later may want them.
+     * watch that joins later may want them. It never enables fragments: the proxy needs the whole
+     * response, and reserves memory for its declared size.
      *
      * @param startRevision the first revision to watch, or 0 for the one after the current revision
      */
     WatchCreateRequest toRequest(long startRevision) {
-        return template.toBuilder().setStartRevision(startRevision).setProgressNotify(true).build();
+        return template.toBuilder()
+                .setStartRevision(startRevision)
+                .setProgressNotify(true)
+                .clearFragment()
+                .build();
     }
 }

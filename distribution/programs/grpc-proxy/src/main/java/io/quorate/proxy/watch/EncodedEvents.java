@@ -5,7 +5,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -94,6 +96,25 @@ public final class EncodedEvents {
         } catch (IOException e) {
             throw new AssertionError("the events were validated on construction", e);
         }
+    }
+
+    /** Splits the events into parts of at most the given size, which a single event may exceed. */
+    List<EncodedEvents> split(int maxBytes) {
+        if (bytes.length <= maxBytes) return List.of(this);
+        List<EncodedEvents> parts = new ArrayList<>();
+        try {
+            for (int start = 0; start < bytes.length; ) {
+                int end = start + fieldSize(bytes, start);
+                while (end < bytes.length && end - start + fieldSize(bytes, end) <= maxBytes) {
+                    end += fieldSize(bytes, end);
+                }
+                parts.add(of(Arrays.copyOfRange(bytes, start, end)));
+                start = end;
+            }
+        } catch (IOException e) {
+            throw new AssertionError("the events were validated on construction", e);
+        }
+        return parts;
     }
 
     private static int fieldSize(byte[] bytes, int offset) throws IOException {

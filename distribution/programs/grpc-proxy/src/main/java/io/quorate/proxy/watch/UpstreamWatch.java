@@ -1,8 +1,6 @@
 package io.quorate.proxy.watch;
 
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -33,9 +31,6 @@ final class UpstreamWatch {
      * client's start revision, or 0 for "now".
      */
     long nextRevision;
-
-    /** Fragments of a response whose last fragment has not arrived yet. */
-    final List<UpstreamWatchResponse> fragments = new ArrayList<>();
 
     UpstreamWatch(CoalescingKey key, long nextRevision) {
         this.key = key;

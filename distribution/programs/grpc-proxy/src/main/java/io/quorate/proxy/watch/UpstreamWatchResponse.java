@@ -8,6 +8,7 @@ import io.quorate.api.proto.WatchResponse;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.OptionalLong;
 
 /**
  * A partially parsed watch response from a member.
@@ -48,6 +49,25 @@ record UpstreamWatchResponse(WatchResponse envelope, EncodedEvents events) {
             throw e;
         } catch (IOException e) {
             throw new InvalidProtocolBufferException(e);
+        }
+    }
+
+    /** Returns the watch ID in the first bytes of a response, or empty if they do not show it. */
+    static OptionalLong watchIdOf(byte[] head) {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(head);
+            int envelopeEnd = 0;
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                if (tag == EncodedEvents.EVENTS_TAG) {
+                    return OptionalLong.of(
+                            WatchResponse.parser().parseFrom(head, 0, envelopeEnd).getWatchId());
+                }
+                in.skipField(tag);
+                envelopeEnd = in.getTotalBytesRead();
+            }
+            return OptionalLong.empty();
+        } catch (IOException truncated) {
+            return OptionalLong.empty();
         }
     }
 

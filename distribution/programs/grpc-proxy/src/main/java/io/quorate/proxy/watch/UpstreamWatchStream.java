@@ -2,7 +2,9 @@ package io.quorate.proxy.watch;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 
+import io.grpc.CallOptions;
 import io.grpc.Status;
+import io.quorate.api.common.LogFields;
 import io.quorate.api.common.WatchExtensions;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchCancelRequest;
@@ -12,9 +14,11 @@ import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.ReconnectingStream;
+import io.quorate.proxy.upstream.ResponseMemory;
 import io.quorate.proxy.upstream.Upstream;
 import io.quorate.proxy.watch.WatchCoalescer.ProgressRequest;
 
+import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +27,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,9 +36,11 @@ import java.util.concurrent.CompletableFuture;
  * and routes responses to its {@link UpstreamWatch}s. Members acknowledge creations in request
  * order; all other responses carry a watch ID.
  *
- * <p>Guarded by {@link WatchCoalescer}, except for {@link #parse}.
+ * <p>Guarded by {@link WatchCoalescer}, except for {@link #parse} and {@link #callOptions}.
  */
 final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWatchResponse> {
+    private static final System.Logger LOG = System.getLogger("io.quorate.proxy");
+
     private static final WatchRequest PROGRESS_REQUEST =
             WatchRequest.newBuilder()
                     .setProgressRequest(WatchProgressRequest.getDefaultInstance())
@@ -54,6 +61,9 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     /** Every member accepts a message of this size, whatever its {@code --max-request-bytes}. */
     private static final int ALWAYS_ACCEPTED_BYTES = 500 << 10;
 
+    /** A response is held as received, as events, and without its namespace or as fragments. */
+    private static final int RESPONSE_COPIES = 3;
+
     final CallerMetadata caller;
     final Set<UpstreamWatch> upstreamWatches = new LinkedHashSet<>();
 
@@ -64,6 +74,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     private final Optional<ClientWatchStream> laggingClient;
 
     private final WatchCoalescer coalescer;
+    private final ResponseMemory responseMemory;
     private final ReconnectingStream<UpstreamWatchResponse> stream;
 
     /** Watches whose creation is not acknowledged yet, including those that were closed since. */
@@ -90,6 +101,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
             CallerMetadata caller,
             Optional<ClientWatchStream> laggingClient) {
         this.coalescer = coalescer;
+        this.responseMemory = upstream.responseMemory();
         this.caller = caller;
         this.laggingClient = laggingClient;
         this.stream =
@@ -233,6 +245,12 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
     }
 
     @Override
+    public CallOptions callOptions() {
+        return responseMemory.streamOptions(
+                RESPONSE_COPIES, isCatchUpStream() ? WatchMemory.CATCH_UP_STREAM_BYTES : 0);
+    }
+
+    @Override
     public void onConnected() {
         upstreamWatches.forEach(this::requestCreation);
         queuedProgressRequests.addAll(inFlightProgressRequests);
@@ -244,7 +262,7 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
 
     /** Rejects the largest pending watch, which would otherwise break every new connection. */
     @Override
-    public void onMessageTooLarge(String reason) {
+    public void onRequestTooLarge(String reason) {
         pendingCreates.stream()
                 .filter(watch -> watch.key.template().getSerializedSize() > ALWAYS_ACCEPTED_BYTES)
                 .max(Comparator.comparingInt(watch -> watch.key.template().getSerializedSize()))
@@ -253,6 +271,23 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
                         coalescer.onCreateRejected(watch, coalescer.rejection(reason));
                     }
                 });
+    }
+
+    /**
+     * Cancels the response's watch. If that is unknown, the next connection repeats the response.
+     */
+    @Override
+    public void onResponseTooLarge(byte[] head, String reason) {
+        OptionalLong id = UpstreamWatchResponse.watchIdOf(head);
+        UpstreamWatch watch = id.isPresent() ? watchesById.get(id.getAsLong()) : null;
+        if (watch == null) return;
+        String message =
+                reason
+                        + ": the gRPC proxy cannot forward these events; watch fewer keys or omit"
+                        + " prev_kv, connect to a member, or raise the proxy's memory limit or"
+                        + " --max-recv-bytes";
+        LOG.log(Level.WARNING, "canceling watch", LogFields.of("error", message));
+        onCanceled(watch, coalescer.rejection(message).toBuilder().clearCreated().build());
     }
 
     @Override
@@ -316,12 +351,16 @@ final class UpstreamWatchStream implements ReconnectingStream.Handler<UpstreamWa
         }
     }
 
+    private void onCanceled(UpstreamWatch watch, WatchResponse response) {
+        upstreamWatches.remove(watch);
+        watchesById.remove(watch.id);
+        watch.established = false;
+        coalescer.onCanceled(watch, response);
+    }
+
     private void dispatch(UpstreamWatch watch, UpstreamWatchResponse response) {
         if (response.envelope().getCanceled()) {
-            upstreamWatches.remove(watch);
-            watchesById.remove(watch.id);
-            watch.established = false;
-            coalescer.onCanceled(watch, response.envelope());
+            onCanceled(watch, response.envelope());
         } else if (response.events().isEmpty()) {
             coalescer.onProgress(watch, response.header());
         } else {

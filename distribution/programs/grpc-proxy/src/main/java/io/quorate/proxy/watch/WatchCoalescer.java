@@ -92,7 +92,7 @@ public final class WatchCoalescer implements AutoCloseable {
             Upstream upstream, Namespace namespace, MemoryPool pool, MetricRegistry metrics) {
         this.upstream = upstream;
         this.namespace = namespace;
-        this.memory = new WatchMemory(pool);
+        this.memory = new WatchMemory(pool, upstream.responseMemory().pool());
         this.timer =
                 new ScheduledThreadPoolExecutor(
                         1, Thread.ofPlatform().daemon().name("watch-timer").factory());
@@ -245,6 +245,7 @@ public final class WatchCoalescer implements AutoCloseable {
                                         clientStream.caller,
                                         Optional.of(clientStream)));
         stream.resume();
+        if (!memory.hasRoomForEvents()) return; // The next tick retries.
         Map<CoalescingKey, UpstreamWatch> upstreamWatches = new HashMap<>();
         for (ClientWatch watcher : clientStream.laggingWatchers) {
             UpstreamWatch watch =
@@ -366,12 +367,7 @@ public final class WatchCoalescer implements AutoCloseable {
 
     /** Sends a response's events to the attached client watches that have not received them. */
     void onEvents(UpstreamWatch watch, UpstreamWatchResponse response) {
-        watch.fragments.add(response);
-        if (response.envelope().getFragment()) {
-            return;
-        }
-        List<Fragment> fragments = watch.fragments.stream().map(Fragment::of).toList();
-        watch.fragments.clear();
+        EventBatch batch = EventBatch.of(response, watch.key.template().getFragment());
         long lastRevision = response.events().lastRevision();
         boolean hasRoom = memory.hasRoomForEvents();
         for (Iterator<ClientWatch> iterator = watch.watchers.iterator(); iterator.hasNext(); ) {
@@ -379,8 +375,9 @@ public final class WatchCoalescer implements AutoCloseable {
             if (watcher.nextRevision > lastRevision) {
                 continue;
             }
-            if (watch.stream.isCatchUpStream() || (hasRoom && watcher.stream.hasCapacity())) {
-                fragments.forEach(fragment -> fragment.sendTo(watcher));
+            boolean fits = batch.needsCopy(watcher) ? memory.hasRoomForEvents() : hasRoom;
+            if (fits && (watch.stream.isCatchUpStream() || watcher.stream.hasCapacity())) {
+                batch.sendTo(watcher);
             } else {
                 watcher.nextRevision = watcher.resumeRevision();
                 watcher.upstreamWatch = null;
@@ -392,23 +389,6 @@ public final class WatchCoalescer implements AutoCloseable {
         watch.nextRevision = lastRevision + 1;
         closeIfUnused(watch);
         tryCoalesce(watch);
-    }
-
-    /** A complete response or one fragment of it, shared by all client watches. */
-    private record Fragment(byte[] header, boolean hasMore, EncodedEvents events) {
-        static Fragment of(UpstreamWatchResponse response) {
-            byte[] header =
-                    WatchResponse.newBuilder().setHeader(response.header()).build().toByteArray();
-            return new Fragment(header, response.envelope().getFragment(), response.events());
-        }
-
-        void sendTo(ClientWatch watcher) {
-            EncodedEvents unsentEvents = events.startingAt(watcher.nextRevision);
-            if (!unsentEvents.isEmpty()) {
-                watcher.stream.send(
-                        SerializedWatchResponse.of(header, watcher.id, hasMore, unsentEvents));
-            }
-        }
     }
 
     /**
@@ -529,7 +509,6 @@ public final class WatchCoalescer implements AutoCloseable {
     void onDisconnected(UpstreamWatchStream stream) {
         for (UpstreamWatch watch : List.copyOf(stream.upstreamWatches)) {
             watch.established = false;
-            watch.fragments.clear();
             Map<CallerMetadata, UpstreamWatch> watchesByCaller = new HashMap<>();
             for (ClientWatch watcher : List.copyOf(watch.watchers)) {
                 CallerMetadata caller = watcher.stream.caller;

@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Undelivered events are charged to the same pool, once for all clients that share them. They
  * never wait for memory, because they can be read again: at the limit, their watches lag. The
- * limits are high enough that the server then finds its memory low, and resets stalled streams.
+ * limits are high enough that the server then finds its memory low, and resets stalled streams. The
+ * response that crosses the limit is charged partly to the responses pool, so that the server keeps
+ * room for sending it.
  *
  * <p>The methods for events are thread-safe. The others are guarded by {@link WatchCoalescer}.
  */
@@ -26,7 +28,7 @@ final class WatchMemory {
     private static final int REQUEST_COPIES = 3;
 
     /** Allowance for the responses that the transport buffers for a catch-up stream. */
-    private static final int CATCH_UP_STREAM_BYTES = 1 << 20;
+    static final int CATCH_UP_STREAM_BYTES = 1 << 20;
 
     // Limits of eventBytes, in percent of the pool. Catching up leaves room for current events.
     private static final int CATCH_UP_PERCENT = 91;
@@ -34,10 +36,14 @@ final class WatchMemory {
 
     private final AtomicLong eventBytes = new AtomicLong();
     private final MemoryPool pool;
+    private final MemoryPool overflowPool;
+    private final long maxEventBytes;
     private long chargedBytes;
 
-    WatchMemory(MemoryPool pool) {
+    WatchMemory(MemoryPool pool, MemoryPool overflowPool) {
         this.pool = pool;
+        this.overflowPool = overflowPool;
+        this.maxEventBytes = pool.capacityBytes() / 100 * EVENTS_PERCENT;
     }
 
     /** Charges a new watch, and returns false if it does not fit. */
@@ -62,9 +68,9 @@ final class WatchMemory {
         watcher.chargedBytes = 0;
     }
 
-    /** Returns whether a shared upstream stream may queue more events. */
+    /** Returns whether an upstream stream may queue more events. */
     boolean hasRoomForEvents() {
-        return eventBytes.get() < pool.capacityBytes() / 100 * EVENTS_PERCENT;
+        return eventBytes.get() < maxEventBytes;
     }
 
     /** Charges the events of a queued response, unless another response holds them. */
@@ -94,12 +100,14 @@ final class WatchMemory {
     }
 
     private void addEventBytes(long bytes) {
-        eventBytes.addAndGet(bytes);
-        pool.forceAcquire(bytes);
+        long overflow = Math.clamp(eventBytes.addAndGet(bytes) - maxEventBytes, 0, bytes);
+        pool.forceAcquire(bytes - overflow);
+        overflowPool.forceAcquire(overflow);
     }
 
     private void removeEventBytes(long bytes) {
-        eventBytes.addAndGet(-bytes);
-        pool.release(bytes);
+        long overflow = Math.clamp(eventBytes.getAndAdd(-bytes) - maxEventBytes, 0, bytes);
+        pool.release(bytes - overflow);
+        if (overflow > 0) overflowPool.release(overflow);
     }
 }

@@ -192,6 +192,14 @@ public final class GrpcMessageCodec {
         KnownLengthInputStream(byte[] bytes) {
             super(bytes);
         }
+
+        /** Hands over the array instead of copying it; a message is parsed only once. */
+        @Override
+        public synchronized byte[] readAllBytes() {
+            if (pos > 0) return super.readAllBytes();
+            pos = count;
+            return buf;
+        }
     }
 
     private static final class ArrayOutputStream extends OutputStream {

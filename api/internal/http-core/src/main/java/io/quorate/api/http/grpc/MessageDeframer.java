@@ -1,6 +1,7 @@
 package io.quorate.api.http.grpc;
 
 import io.grpc.Status;
+import io.quorate.api.http.MessageTooLargeException;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
@@ -37,6 +38,9 @@ public final class MessageDeframer {
     public record Message(byte[] bytes, boolean compressed) {}
 
     private static final int PREFIX_BYTES = 5;
+
+    /** How much of a refused message is kept to identify it. */
+    private static final int MAX_HEAD_BYTES = 128;
 
     /** The heap that a queued message occupies beyond its payload. */
     private static final int MESSAGE_OVERHEAD_BYTES = 48;
@@ -144,7 +148,7 @@ public final class MessageDeframer {
                 if (prefixBytesReceived < PREFIX_BYTES) {
                     break;
                 }
-                Optional<Status> failure = startBody(end - position);
+                Optional<Status> failure = startBody(bytes, position, end - position);
                 if (failure.isPresent()) {
                     return failure;
                 }
@@ -161,7 +165,7 @@ public final class MessageDeframer {
         return Optional.empty();
     }
 
-    private Optional<Status> startBody(int availableBytes) {
+    private Optional<Status> startBody(byte[] bytes, int offset, int availableBytes) {
         if (prefix[0] != 0 && prefix[0] != 1) {
             return Optional.of(
                     Status.INTERNAL.withDescription(
@@ -169,14 +173,19 @@ public final class MessageDeframer {
         }
         int length = Http2Frames.getInt(prefix, 1);
         if (length < 0 || length > maxMessageBytes) {
+            byte[] head =
+                    Arrays.copyOfRange(
+                            bytes, offset, offset + Math.min(availableBytes, MAX_HEAD_BYTES));
             // The message of grpc-go, which etcd's clients expect.
             return Optional.of(
-                    Status.RESOURCE_EXHAUSTED.withDescription(
-                            "grpc: received message larger than max ("
-                                    + Integer.toUnsignedString(length)
-                                    + " vs. "
-                                    + maxMessageBytes
-                                    + ")"));
+                    Status.RESOURCE_EXHAUSTED
+                            .withDescription(
+                                    "grpc: received message larger than max ("
+                                            + Integer.toUnsignedString(length)
+                                            + " vs. "
+                                            + maxMessageBytes
+                                            + ")")
+                            .withCause(new MessageTooLargeException(head)));
         }
         bodyLength = length;
         bodyBytesReceived = 0;
@@ -194,6 +203,7 @@ public final class MessageDeframer {
                     earlyCreditBytes > 0
                             ? Math.max(earlyCreditBytes, current.length * 2)
                             : Math.min(windowBytes, current.length * 2);
+            if (earlyCreditBytes > 0 && budget.preallocates()) capacity = bodyLength;
             body = Arrays.copyOf(current, Math.clamp(capacity, requiredBytes, bodyLength));
         }
     }

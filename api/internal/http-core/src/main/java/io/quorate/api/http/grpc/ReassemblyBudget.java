@@ -22,4 +22,9 @@ public interface ReassemblyBudget {
      *     MessageDeframer#resume} when it is worth asking again
      */
     boolean tryReserve(int messageBytes);
+
+    /** Returns whether to allocate a reserved message at once, which avoids copies as it grows. */
+    default boolean preallocates() {
+        return false;
+    }
 }

@@ -39,6 +39,8 @@ public final class ServerMemory {
         OPPORTUNISTIC(50),
         /** Connections, and requests that can stay open indefinitely. */
         LONG_LIVED(100),
+        /** Large buffers that a proxy has received. They leave room for sending them on. */
+        RELAYED(106),
         /** Large buffers. */
         BULK(110),
         /** Short requests and small buffers. */
@@ -134,6 +136,10 @@ public final class ServerMemory {
     /** Returns the pool for request bodies. */
     public MemoryPool requests() {
         return requests;
+    }
+
+    public MemoryBudget budget() {
+        return budget;
     }
 
     public RequestClassifier classifier() {

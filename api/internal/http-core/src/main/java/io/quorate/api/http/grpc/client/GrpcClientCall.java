@@ -69,6 +69,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
     private final CallOptions options;
     private final Executor executor;
     private final OutboundStream outboundStream;
+    private final ResponseAccounting accounting;
     private final MessageDeframer deframer;
     private final int maxMessageBytes;
     private final boolean singleRequest;
@@ -108,7 +109,9 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         Integer callLimit = options.getMaxInboundMessageSize();
         this.maxMessageBytes =
                 callLimit == null ? connection.settings().maxMessageBytes() : callLimit;
-        this.deframer = connection.newDeframer(maxMessageBytes, this::queueWindowUpdate);
+        this.accounting = new ResponseAccounting(options.getOption(ResponseBudget.OPTION));
+        this.deframer =
+                connection.newDeframer(maxMessageBytes, accounting, this::queueWindowUpdate);
         this.singleRequest = method.getType().clientSendsOneMessage();
     }
 
@@ -134,6 +137,8 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
             started = true;
         }
         listener = responseListener;
+        ResponseBudget budget = options.getOption(ResponseBudget.OPTION);
+        if (budget != null) budget.onStart(this::resumeReceiving, this::failAndDiscardMessages);
         Deadline deadline = options.getDeadline();
         OptionalLong timeout = OptionalLong.empty();
         if (deadline != null) {
@@ -215,6 +220,11 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
             flushWindowUpdate();
             scheduleCallbacks();
         }
+    }
+
+    private void resumeReceiving() {
+        deframer.resume();
+        flushWindowUpdate();
     }
 
     /**
@@ -397,6 +407,7 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
     void onData(byte[] bytes, int offset, int length, int flowControlledBytes, boolean endStream)
             throws Http2ConnectionException {
         Optional<Status> failure = deframer.onData(bytes, offset, length, flowControlledBytes);
+        accounting.charge(deframer).ifPresent(this::failAndDiscardMessages);
         if (failure.isPresent()) {
             abort(failure.get());
         } else if (endStream) {
@@ -517,13 +528,15 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
                 }
                 case READY -> listener().onReady();
                 case MESSAGE -> {
-                    Optional<MessageDeframer.Message> message = deframer.poll();
+                    Optional<MessageDeframer.Message> message = accounting.poll(deframer);
                     if (message.isPresent()) {
                         listener().onMessage(parseResponse(message.get()));
                     }
+                    releaseStreamedMessage();
                 }
                 case CLOSE -> {
                     deframer.discard();
+                    releaseStreamedMessage();
                     listener().onClose(status, trailers);
                 }
                 case IDLE -> throw new AssertionError(event);
@@ -548,17 +561,22 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
         }
     }
 
-    /** Fails the call and discards the remaining messages. */
+    private void releaseStreamedMessage() {
+        if (method.getType().serverSendsOneMessage()) return;
+        accounting.release(deframer).ifPresent(this::failAndDiscardMessages);
+        flushWindowUpdate();
+    }
+
+    /** Fails the call and discards the remaining messages. May be called on any thread. */
     private void failAndDiscardMessages(Status reason) {
+        close(reason, new Metadata(), false);
         synchronized (this) {
-            if (status != null) {
-                // A failure to process a message overrides the server's status.
-                status = reason;
-                closedByServer = false;
-            }
+            // Overrides the server's status first, so that no call succeeds without its messages.
+            status = reason;
+            closedByServer = false;
         }
         deframer.discard();
-        close(reason, new Metadata(), false);
+        scheduleCallbacks();
         connection.writer().flushAsync();
     }
 

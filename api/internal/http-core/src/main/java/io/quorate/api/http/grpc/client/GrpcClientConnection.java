@@ -465,13 +465,14 @@ public final class GrpcClientConnection extends Channel {
         return scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS);
     }
 
-    MessageDeframer newDeframer(int maxMessageBytes, IntConsumer windowUpdateSender) {
+    MessageDeframer newDeframer(
+            int maxMessageBytes, ReassemblyBudget budget, IntConsumer windowUpdateSender) {
         return new MessageDeframer(
                 settings.streamWindowBytes(),
                 maxMessageBytes,
                 0,
                 bufferedBytes,
-                ReassemblyBudget.UNLIMITED,
+                budget,
                 windowUpdateSender);
     }
 
