@@ -263,9 +263,13 @@ final class OverloadScenario {
     private void watchDelete() throws IOException {
         try (var watch =
                 new DiscardingCall(port, Rpcs.WATCH, DELETED.watchRequest(0), TIMEOUT_MILLIS)) {
+            watch.skipMessage();
             long size;
             do {
                 size = watch.skipMessage();
+                if (size < DELETED.valueBytes()) {
+                    throw new IOException("the watcher fell behind and was compacted");
+                }
             } while (size < DELETED.bytes());
         }
     }
