@@ -322,6 +322,11 @@ public final class MessageDeframer {
         return demand > 0 && !completeMessages.isEmpty();
     }
 
+    /** Returns whether more messages are queued than have been requested. */
+    public synchronized boolean hasUnrequestedMessage() {
+        return completeMessages.size() > demand;
+    }
+
     /** Releases all buffered data and drops any that arrives later. */
     public synchronized void discard() {
         discarded = true;

@@ -283,10 +283,10 @@ final class GrpcClientCall<ReqT, RespT> extends ClientCall<ReqT, RespT>
     @Override
     public void cancel(@Nullable String message, @Nullable Throwable cause) {
         Status cancelledStatus = Status.CANCELLED.withCause(cause);
-        close(
-                message == null ? cancelledStatus : cancelledStatus.withDescription(message),
-                new Metadata(),
-                false);
+        if (message != null) cancelledStatus = cancelledStatus.withDescription(message);
+        close(cancelledStatus, new Metadata(), false);
+        // If the server has ended the call, unread messages would keep it open and charged forever.
+        if (deframer.hasUnrequestedMessage()) failAndDiscardMessages(cancelledStatus);
         // Flushes asynchronously, because the calling thread may not be allowed to block.
         connection.writer().flushAsync();
     }

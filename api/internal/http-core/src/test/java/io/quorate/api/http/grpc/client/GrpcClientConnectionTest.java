@@ -158,6 +158,23 @@ final class GrpcClientConnectionTest {
     }
 
     @Test
+    void cancelClosesACallThatTheServerHasEndedWithUnreadMessages() {
+        var pair = newConnectionPair();
+        var call = pair.startCall(STREAM);
+        pair.runUntilIdle();
+        service.call.sendHeaders(new Metadata());
+        service.call.sendMessage(pseudoRandomBytes(10));
+        service.call.close(Status.OK, new Metadata());
+        pair.runUntilIdle();
+        assertNull(call.status);
+
+        call.call.cancel("enough", null);
+        pair.runUntilIdle();
+        assertEquals(Status.Code.CANCELLED, call.status.getCode());
+        assertEquals(List.of(), call.messages);
+    }
+
+    @Test
     void callRefusedBeforeSettingsIsMarkedNotProcessed() {
         var pair =
                 newConnectionPair(
