@@ -10,12 +10,21 @@ import io.quorate.api.proto.ParsedSize;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Estimates the parsed size of requests, which can be many times their size on the wire. It finds
  * their types by method name, because the cache also parses requests that are forwarded as bytes.
+ * Health checks and lease renewals may use the reserve.
  */
 final class ProxyRequestClassifier implements ServerMemory.RequestClassifier {
+    private static final Set<String> ESSENTIAL_PATHS =
+            Set.of(
+                    "/etcdserverpb.Lease/LeaseKeepAlive",
+                    "/grpc.health.v1.Health/Check",
+                    "/health",
+                    "/proxy/health");
+
     private final Map<String, Descriptor> requestTypes = new HashMap<>();
 
     ProxyRequestClassifier() {
@@ -28,6 +37,12 @@ final class ProxyRequestClassifier implements ServerMemory.RequestClassifier {
                 }
             }
         }
+    }
+
+    @Override
+    public boolean isEssential(String target) {
+        int queryStart = target.indexOf('?');
+        return ESSENTIAL_PATHS.contains(queryStart < 0 ? target : target.substring(0, queryStart));
     }
 
     @Override

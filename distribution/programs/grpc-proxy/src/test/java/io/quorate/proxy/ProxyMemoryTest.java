@@ -4,6 +4,7 @@ import static io.quorate.proxy.TestWatchStream.keyRequest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.memory.MemoryBudget;
@@ -71,6 +73,22 @@ final class ProxyMemoryTest {
             stream.cancel(0);
             assertTrue(stream.next().getCanceled());
             assertFalse(stream.create(keyRequest(LARGE_KEY)).next().getCanceled());
+        }
+    }
+
+    @Test
+    void leaseIsRenewedWhileOtherCallsAreRejected() {
+        long lease = client.leases().grant(600).getID();
+        // Above the limit for ordinary calls, and below the end of the reserve.
+        long bytes = pool.capacityBytes() / 100 * 117;
+        pool.forceAcquire(bytes);
+        try {
+            var failure =
+                    assertThrows(StatusRuntimeException.class, () -> client.kv().put("k", "v"));
+            assertEquals("etcdserver: too many requests", failure.getStatus().getDescription());
+            assertEquals(600, client.leases().keepAliveOnce(lease).getTTL());
+        } finally {
+            pool.release(bytes);
         }
     }
 

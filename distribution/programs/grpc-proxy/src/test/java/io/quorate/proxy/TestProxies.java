@@ -27,7 +27,8 @@ public final class TestProxies {
                                 config.listener().listen(),
                                 List.of(),
                                 Optional.empty(),
-                                GrpcServerSettings.DEFAULTS.withMemory(new ServerMemory(budget)),
+                                GrpcServerSettings.DEFAULTS.withMemory(
+                                        new ServerMemory(budget, new ProxyRequestClassifier())),
                                 false),
                         config.upstream(),
                         config.advertisedAddress(),
