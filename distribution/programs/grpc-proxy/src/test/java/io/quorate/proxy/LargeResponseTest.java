@@ -116,6 +116,20 @@ final class LargeResponseTest {
     }
 
     @Test
+    void responseIsChargedForTheHeapRegionsThatItOccupies() {
+        var call = startWithoutReading(status -> {});
+        try {
+            TestMember.await(
+                    "four regions are charged", () -> budget.responses().usedBytes() == 8 << 20);
+        } finally {
+            call.cancel("the client leaves", null);
+        }
+        assertEquals(500_000, ResponseMemory.heapBytes(500_000));
+        assertEquals(1 << 20, ResponseMemory.heapBytes(600_000));
+        assertEquals(2 << 20, ResponseMemory.heapBytes(1 << 20));
+    }
+
+    @Test
     void responseThatCanNeverFitIsRejectedWithTheNextStep() {
         var failure = assertThrows(StatusRuntimeException.class, () -> range(TOO_LARGE));
         assertExhausted("request fewer keys", failure.getStatus());

@@ -35,6 +35,9 @@ public final class ResponseMemory {
                     "the gRPC proxy has no memory for the response, although a write may have been"
                             + " applied; retry reads with a backoff, or raise the proxy's memory limit");
 
+    private static final int MIB = 1 << 20;
+    private static final int ARRAY_HEADER_BYTES = 16;
+
     /** The charge of the unary call that the current thread serves. */
     private static final ScopedValue<Charge> CURRENT = ScopedValue.newInstance();
 
@@ -60,6 +63,16 @@ public final class ResponseMemory {
     /** Returns the pool for large responses. */
     public MemoryPool pool() {
         return pool;
+    }
+
+    /**
+     * Returns the heap that an array occupies. G1 gives whole regions to an array above half a
+     * region, and the launcher chooses regions of 1 or 2 MiB.
+     */
+    public static long heapBytes(long length) {
+        long bytes = length + ARRAY_HEADER_BYTES;
+        if (bytes <= MIB / 2) return length;
+        return bytes <= MIB ? MIB : Math.ceilDiv(bytes, 2 * MIB) * 2 * MIB;
     }
 
     /** Adds the next step to a status that reports a response above the proxy's size limit. */
@@ -182,6 +195,8 @@ public final class ResponseMemory {
         @Override
         public synchronized Optional<Status> setBufferedBytes(long bytes) {
             long unreservedBytes = bytes - prepaidBytes - (isGranted() ? messageBytes : 0);
+            // No array exceeds the flow-control window without a reservation.
+            unreservedBytes = Math.max(unreservedBytes, Math.min(heapBytes(unreservedBytes), MIB));
             return buffer.tryResize(unreservedBytes, priorityOf(unreservedBytes))
                     ? Optional.empty()
                     : Optional.of(reject());
@@ -191,7 +206,7 @@ public final class ResponseMemory {
         public synchronized boolean tryReserve(int bytes) {
             if (reservation != null || closed) return isGranted();
             messageBytes = bytes;
-            reservationBytes = (long) copies * bytes;
+            reservationBytes = copies * heapBytes(bytes);
             // Each call is its own owner, so that a smaller response overtakes larger ones.
             reservation = pool.acquireFor(this, reservationBytes);
             if (isGranted()) return true;

@@ -2,6 +2,7 @@ package io.quorate.proxy.watch;
 
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.WatchCreateRequest;
+import io.quorate.proxy.upstream.ResponseMemory;
 
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -76,14 +77,14 @@ final class WatchMemory {
     /** Charges the events of a queued response, unless another response holds them. */
     void retainEvents(EncodedEvents events) {
         if (!events.isEmpty() && events.references.getAndIncrement() == 0) {
-            addEventBytes(events.bytes().length);
+            addEventBytes(ResponseMemory.heapBytes(events.bytes().length));
         }
     }
 
     /** Reverses {@link #retainEvents}. */
     void releaseEvents(EncodedEvents events) {
         if (!events.isEmpty() && events.references.decrementAndGet() == 0) {
-            removeEventBytes(events.bytes().length);
+            removeEventBytes(ResponseMemory.heapBytes(events.bytes().length));
         }
     }
 

@@ -38,6 +38,9 @@ public record GrpcClientSettings(
         String userAgent) {
     private static final int MIB = 1 << 20;
 
+    /** Leaves room for an array's header, without which a full window would take 2 MiB under G1. */
+    private static final int STREAM_WINDOW_BYTES = MIB - 1024;
+
     /**
      * The defaults of etcd's clientv3: requests of at most 2 MiB, responses of any size, and no
      * keepalive pings.
@@ -47,7 +50,7 @@ public record GrpcClientSettings(
                     Integer.MAX_VALUE,
                     2 * MIB,
                     64 << 10,
-                    MIB,
+                    STREAM_WINDOW_BYTES,
                     16 * MIB,
                     MIB / 4,
                     Duration.ZERO,
