@@ -78,7 +78,7 @@ read_cgroup_limit() {
 }
 
 # Adds the options for the lowest limit to $jvm. Without a limit, the JVM's default applies: a heap of a quarter of the
-# host's memory.
+# host's memory. $1 is the smallest heap in MiB; the default is enough to report that the limit is too low.
 apply_memory_limit() {
   # The AOT cache must not depend on the machine that records it.
   [ "${QUORATE_AOT-}" != record ] || return 0
@@ -102,8 +102,7 @@ apply_memory_limit() {
   # In MiB. The JVM, classes, compiled code and stacks take a fixed amount. The collector's tables and I/O buffers grow
   # with the heap.
   heap=$((((limit >> 20) - 148) * 9 / 10))
-  # Enough to report that the limit is too low.
-  [ $heap -ge 32 ] || heap=32
+  [ $heap -ge "${1-32}" ] || heap=${1-32}
   # A larger heap has no compressed object pointers, which the AOT cache and the memory accounting assume.
   [ $heap -le 31744 ] || heap=31744
   jvm="$jvm -Xmx${heap}m -XX:MaxDirectMemorySize=$((16 + heap / 8))m"
