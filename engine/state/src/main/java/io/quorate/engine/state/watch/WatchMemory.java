@@ -21,7 +21,7 @@ final class WatchMemory {
     static final int MESSAGE_BYTES = 128;
 
     /** Approximate size of a watcher and its entries in maps and indexes, excluding its keys. */
-    private static final int WATCHER_BYTES = 512;
+    private static final int WATCHER_BYTES = 464;
 
     private static final int REFERENCE_BYTES = 6;
     private static final int MAX_CONCURRENT_READS = 16;

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.engine.state.index.HeapSize;
 import io.quorate.engine.state.model.RangeQuery;
 
 /**
@@ -38,8 +39,9 @@ public record WatchQuery(
         return new WatchQuery(key, rangeEnd, startRevision, false, false, false, false, false);
     }
 
+    /** Returns the heap that the key and the range end occupy. */
     long keyBytes() {
-        return (long) key.length + rangeEnd.length;
+        return HeapSize.ofArray(key.length) + HeapSize.ofArray(rangeEnd.length);
     }
 
     /** Returns whether an event passes the filters. */

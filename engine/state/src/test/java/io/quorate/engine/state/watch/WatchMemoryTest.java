@@ -209,7 +209,8 @@ class WatchMemoryTest {
     @Test
     void watchesAreRejectedWhenTheirShareIsFull() {
         WatchClient client = watchPrefix("k", 0, false);
-        String key = "k".repeat(1_000_000);
+        // Counts twice, because such an array can occupy a whole G1 region.
+        String key = "k".repeat(500_000);
         for (int i = 1; i <= 4; i++) {
             assertEquals(i, client.watch(key, 0));
             client.drain();
