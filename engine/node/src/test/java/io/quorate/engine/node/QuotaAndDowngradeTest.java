@@ -59,6 +59,16 @@ class QuotaAndDowngradeTest {
     }
 
     @Test
+    void valueThatAPutKeepsCountsAgainstTheQuota() {
+        await(member.put("k", "x".repeat((int) QUOTA * 3 / 5)));
+        long revision = member.node.state().revision();
+        var keepValue = new Command.Put(TestMember.bytes("k"), new byte[0], 0, false, true, false);
+
+        assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(keepValue)));
+        assertEquals(revision, member.node.state().revision());
+    }
+
+    @Test
     @Tag("SE-46")
     @Tag("SE-48")
     @Tag("SE-49")

@@ -4,6 +4,7 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.QuotaCost;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -501,20 +502,22 @@ public final class StateMachine implements AutoCloseable {
      */
     public Result.Txn txn(Command.Txn readOnlyTxn) {
         return retryIfPinLost(
-                () -> txn(readOnlyTxn, Long.MAX_VALUE), result -> (Result.Txn) load(result));
+                () -> txn(readOnlyTxn, Long.MAX_VALUE, () -> false),
+                result -> (Result.Txn) load(result));
     }
 
     /**
      * Like {@link #txn(Command.Txn)}, with a result of bounded size.
      *
      * @param inlineBytes as for {@link #apply(Command, Caller, LogPosition, long)}
+     * @param isCancelled checked before each compare and range, which then fails with CANCELED
      */
-    public Result.Txn txn(Command.Txn readOnlyTxn, long inlineBytes) {
+    public Result.Txn txn(Command.Txn readOnlyTxn, long inlineBytes, BooleanSupplier isCancelled) {
         if (!RequestValidator.isReadOnly(readOnlyTxn)) {
             throw new IllegalArgumentException("a transaction with writes must be proposed");
         }
         return read((index, records) -> {
-            ReadTxn readTxn = new ReadTxn(index, records);
+            ReadTxn readTxn = new ReadTxn(index, records, isCancelled);
             TxnPlan plan = TxnPlan.choose(readTxn, readOnlyTxn);
             plan.check(readTxn, components.leases()::exists);
             return plan.executeReadOnly(readTxn, new InlineBudget(inlineBytes));
@@ -528,6 +531,11 @@ public final class StateMachine implements AutoCloseable {
      */
     public TxnScanEstimate estimateScan(Command.Txn txn, long limitBytes) {
         return seqLock.read(() -> TxnScanEstimate.of(txn, snapshot, limitBytes));
+    }
+
+    /** Returns the {@link QuotaCost} of a command, with the values that it keeps. Thread-safe. */
+    public long quotaCost(Command command) {
+        return QuotaCost.of(command, key -> seqLock.read(() -> snapshot.recordBytes(key)));
     }
 
     /** Throws the errors that {@link #txn} would throw, without reading the ranges. */

@@ -384,6 +384,7 @@ final class WriteTxn {
             long[] chunkBytes = {0};
             rest.ascend(
                     index.root(),
+                    KeyRange.NEWEST,
                     newest -> {
                         if (newest.tombstone()) return true;
                         chunk.add(newest);

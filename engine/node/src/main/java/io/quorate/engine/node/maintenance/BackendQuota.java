@@ -45,22 +45,21 @@ public final class BackendQuota {
         logQuota(config.quotaBytes());
     }
 
-    /** Returns whether the data that a command may add fits within the quota. */
-    public boolean admits(Command command) {
-        return admits(command, 0);
-    }
-
     /**
      * Returns whether a command fits within the quota.
      *
      * @param pendingBytes bytes that are applied but not yet on disk
      */
     public boolean admits(Command command, long pendingBytes) {
+        return admits(QuotaCost.of(command), pendingBytes);
+    }
+
+    /** The same for a command whose {@link QuotaCost} is known. */
+    public boolean admits(long cost, long pendingBytes) {
         // Check for history first: a compaction that ends in between has then reduced the size.
         if (maxBytes < 0 || hasCompactedHistory.getAsBoolean()) {
             return true;
         }
-        long cost = QuotaCost.of(command);
         return cost == 0 || stateSize.getAsLong() + pendingBytes + cost < maxBytes;
     }
 

@@ -212,7 +212,7 @@ public final class Proposer {
             @Nullable ProposalTimeline timeline,
             boolean caughtUp) {
         boolean compacting = state.hasCompactedHistory();
-        boolean fitsQuota = quota.admits(command);
+        boolean fitsQuota = quota.admits(state.quotaCost(command), 0);
         if (!fitsQuota || !stateMemory.admits(command)) {
             if (fitsQuota && compacting) {
                 return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());

@@ -3,6 +3,7 @@ package io.quorate.engine.state.command;
 import io.quorate.engine.v2store.V2Command;
 
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /** Estimates how many bytes a command adds to the store, for the storage quota. */
 public final class QuotaCost {
@@ -15,9 +16,19 @@ public final class QuotaCost {
      * Returns the cost in bytes. A command with cost 0 is accepted even if the quota is exceeded.
      */
     public static long of(Command command) {
+        return of(command, key -> 0);
+    }
+
+    /**
+     * Like {@link #of(Command)}, but also counts the values that puts with {@code ignoreValue}
+     * write again.
+     *
+     * @param storedBytes returns the size of the current record of a key, or 0 if there is none
+     */
+    public static long of(Command command, ToIntFunction<byte[]> storedBytes) {
         return switch (command) {
-            case Command.Put put -> putCost(put);
-            case Command.Txn txn -> txnCost(txn);
+            case Command.Put put -> putCost(put, storedBytes);
+            case Command.Txn txn -> txnCost(txn, storedBytes);
             case Command.V2Write(V2Command change) -> v2WriteCost(change);
             case Command.DeleteRange delete -> 0;
             case Command.LeaseGrant grant -> LEASE_OVERHEAD_BYTES;
@@ -53,25 +64,26 @@ public final class QuotaCost {
         return (long) KEY_OVERHEAD_BYTES + path.length() + value.length();
     }
 
-    private static long putCost(Command.Put put) {
-        return (long) KEY_OVERHEAD_BYTES + put.key().length + put.value().length;
+    private static long putCost(Command.Put put, ToIntFunction<byte[]> storedBytes) {
+        int valueBytes = put.ignoreValue() ? storedBytes.applyAsInt(put.key()) : put.value().length;
+        return (long) KEY_OVERHEAD_BYTES + put.key().length + valueBytes;
     }
 
     /**
      * Returns the cost of the more expensive branch, because it is not known yet which one will
      * run.
      */
-    private static long txnCost(Command.Txn txn) {
-        return Math.max(opsCost(txn.success()), opsCost(txn.failure()));
+    private static long txnCost(Command.Txn txn, ToIntFunction<byte[]> storedBytes) {
+        return Math.max(opsCost(txn.success(), storedBytes), opsCost(txn.failure(), storedBytes));
     }
 
-    private static long opsCost(List<Command.Op> ops) {
+    private static long opsCost(List<Command.Op> ops, ToIntFunction<byte[]> storedBytes) {
         long sum = 0;
         for (Command.Op op : ops) {
             sum +=
                     switch (op) {
-                        case Command.PutOp(Command.Put put) -> putCost(put);
-                        case Command.TxnOp(Command.Txn txn) -> txnCost(txn);
+                        case Command.PutOp(Command.Put put) -> putCost(put, storedBytes);
+                        case Command.TxnOp(Command.Txn txn) -> txnCost(txn, storedBytes);
                         case Command.RangeOp range -> 0;
                         case Command.DeleteRangeOp delete -> 0;
                         case Command.EmptyOp empty -> 0;

@@ -197,6 +197,20 @@ public final class KeyIndex {
      */
     public static boolean ascend(
             Node node, byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
+        return ascend(node, from, to, Long.MIN_VALUE, visitor);
+    }
+
+    /**
+     * Like {@link #ascend(Node, byte[], byte[], Visitor)}, but skips subtrees whose keys were all
+     * deleted at or before a revision. Other deleted keys are still visited.
+     */
+    static boolean ascend(
+            Node node,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            long revision,
+            Visitor visitor) {
+        if (isDeletedAt(node, revision)) return true;
         if (!(node instanceof Inner inner)) return leaf(node).ascend(from, to, visitor);
         int first = from == null ? 0 : inner.childIndex(from);
         int last = to == null ? inner.size - 1 : inner.childIndex(to);
@@ -204,23 +218,32 @@ public final class KeyIndex {
             // Only the first and last child can contain keys outside the range.
             byte[] low = i == first ? from : null;
             byte[] high = i == last ? to : null;
-            if (!ascend(inner.children[i], low, high, visitor)) return false;
+            if (!ascend(inner.children[i], low, high, revision, visitor)) return false;
         }
         return true;
     }
 
-    /** Like {@link #ascend(Node, byte[], byte[], Visitor)}, but in descending order. */
+    /** Like {@link #ascend(Node, byte[], byte[], long, Visitor)}, but in descending order. */
     static boolean descend(
-            Node node, byte @Nullable [] from, byte @Nullable [] to, Visitor visitor) {
+            Node node,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            long revision,
+            Visitor visitor) {
+        if (isDeletedAt(node, revision)) return true;
         if (!(node instanceof Inner inner)) return leaf(node).descend(from, to, visitor);
         int first = from == null ? 0 : inner.childIndex(from);
         int last = to == null ? inner.size - 1 : inner.childIndex(to);
         for (int i = last; i >= first; i--) {
             byte[] low = i == first ? from : null;
             byte[] high = i == last ? to : null;
-            if (!descend(inner.children[i], low, high, visitor)) return false;
+            if (!descend(inner.children[i], low, high, revision, visitor)) return false;
         }
         return true;
+    }
+
+    private static boolean isDeletedAt(Node node, long revision) {
+        return node.liveKeys == 0 && node.revision <= revision;
     }
 
     /** Returns the live key with the given zero-based rank, which must exist. */

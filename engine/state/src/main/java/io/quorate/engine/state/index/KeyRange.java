@@ -12,6 +12,9 @@ import java.util.Arrays;
  * @param single whether the range is just the key {@code from}
  */
 public record KeyRange(byte[] from, byte @Nullable [] to, boolean single) {
+    /** A revision that includes every change in an index. */
+    public static final long NEWEST = Long.MAX_VALUE;
+
     public static KeyRange of(byte[] key, byte[] rangeEnd) {
         if (rangeEnd.length == 0) return new KeyRange(key, key, true);
         boolean unbounded = rangeEnd.length == 1 && rangeEnd[0] == 0;
@@ -38,14 +41,21 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean single) {
         return newest == null || newest.visibleAt(revision) == null ? 0 : 1;
     }
 
-    public void ascend(KeyIndex.Node root, KeyIndex.Visitor visitor) {
+    /**
+     * Visits the newest version of each key that exists at a revision, in ascending order. Other
+     * keys may be visited too, but long runs of deleted keys are skipped in logarithmic time.
+     *
+     * @param revision {@link #NEWEST} for the newest state of the index
+     */
+    public void ascend(KeyIndex.Node root, long revision, KeyIndex.Visitor visitor) {
         if (single) visitSingleKey(root, visitor);
-        else KeyIndex.ascend(root, from, to, visitor);
+        else KeyIndex.ascend(root, from, to, revision, visitor);
     }
 
-    public void descend(KeyIndex.Node root, KeyIndex.Visitor visitor) {
+    /** Like {@link #ascend}, but in descending order. */
+    public void descend(KeyIndex.Node root, long revision, KeyIndex.Visitor visitor) {
         if (single) visitSingleKey(root, visitor);
-        else KeyIndex.descend(root, from, to, visitor);
+        else KeyIndex.descend(root, from, to, revision, visitor);
     }
 
     private void visitSingleKey(KeyIndex.Node root, KeyIndex.Visitor visitor) {

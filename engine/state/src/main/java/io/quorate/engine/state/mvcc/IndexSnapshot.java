@@ -1,5 +1,6 @@
 package io.quorate.engine.state.mvcc;
 
+import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.spi.storage.LogPosition;
 
@@ -12,4 +13,10 @@ import io.quorate.spi.storage.LogPosition;
  * @param applied the log position of the last applied command
  */
 public record IndexSnapshot(
-        KeyIndex.Node root, long revision, long compactRevision, LogPosition applied) {}
+        KeyIndex.Node root, long revision, long compactRevision, LogPosition applied) {
+    /** Returns the size of the current record of a key, or 0 if the key does not exist. */
+    public int recordBytes(byte[] key) {
+        IndexEntry newest = KeyIndex.get(root, key);
+        return newest == null || newest.tombstone() ? 0 : newest.recordBytes();
+    }
+}

@@ -202,11 +202,11 @@ public final class RangeScan {
             sliceBytes = 0;
             if (query().hasDescendingKeyOrder()) {
                 byte[] to = lastKey == null ? span.to() : lastKey;
-                new KeyRange(span.from(), to, false).descend(root, step);
+                new KeyRange(span.from(), to, false).descend(root, range.revision(), step);
             } else {
                 byte[] from =
                         lastKey == null ? span.from() : Arrays.copyOf(lastKey, lastKey.length + 1);
-                new KeyRange(from, span.to(), false).ascend(root, step);
+                new KeyRange(from, span.to(), false).ascend(root, range.revision(), step);
             }
             return !stopped && sliceBytes >= SLICE_BYTES;
         }

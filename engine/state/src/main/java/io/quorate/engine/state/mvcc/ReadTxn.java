@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /** A read transaction on one consistent snapshot of the key index. Not thread-safe. */
 public final class ReadTxn {
@@ -27,12 +28,28 @@ public final class ReadTxn {
     /** The number of changes so far if the snapshot's revision is incomplete, and otherwise 0. */
     private final int nextSubRevision;
 
+    private final BooleanSupplier isCancelled;
+
     public ReadTxn(IndexSnapshot snapshot, RecordReader recordReader) {
         this(snapshot, 0, recordReader);
     }
 
+    /** Creates a transaction whose next compare or range fails with CANCELED after cancellation. */
+    public ReadTxn(IndexSnapshot snapshot, RecordReader recordReader, BooleanSupplier isCancelled) {
+        this(snapshot, 0, recordReader, isCancelled);
+    }
+
     /** Creates a transaction for a command that has made {@code nextSubRevision} changes. */
     public ReadTxn(IndexSnapshot snapshot, int nextSubRevision, RecordReader recordReader) {
+        this(snapshot, nextSubRevision, recordReader, () -> false);
+    }
+
+    private ReadTxn(
+            IndexSnapshot snapshot,
+            int nextSubRevision,
+            RecordReader recordReader,
+            BooleanSupplier isCancelled) {
+        this.isCancelled = isCancelled;
         this.nextSubRevision = nextSubRevision;
         this.snapshot = snapshot;
         this.recordReader = recordReader;
@@ -54,6 +71,7 @@ public final class ReadTxn {
 
     /** Reads a range. Its key-values are deferred if they exceed the budget or must be sorted. */
     public RangeResult range(RangeQuery query, InlineBudget budget) {
+        checkNotCancelled();
         long revision = readRevision(query.revision());
         if (budget.skipsReads()) return defer(query, revision, 0);
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
@@ -62,8 +80,8 @@ public final class ReadTxn {
         }
         if (query.needsSort()) return defer(query, revision, count(range, revision));
         Collector collector = new Collector(query, revision, budget);
-        if (query.hasDescendingKeyOrder()) range.descend(snapshot.root(), collector);
-        else range.ascend(snapshot.root(), collector);
+        if (query.hasDescendingKeyOrder()) range.descend(snapshot.root(), revision, collector);
+        else range.ascend(snapshot.root(), revision, collector);
         if (revision < snapshot.revision()) recordReader.checkNotCompacted(revision);
         if (collector.overBudget) return defer(query, revision, count(range, revision));
         List<KeyValue> kvs = new ArrayList<>(collector.entries.size());
@@ -72,6 +90,10 @@ public final class ReadTxn {
         }
         long count = collector.more ? count(range, revision) : collector.count;
         return new RangeResult(snapshot.revision(), kvs, collector.more, count);
+    }
+
+    private void checkNotCancelled() {
+        if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
     }
 
     private RangeResult defer(RangeQuery query, long revision, long count) {
@@ -114,11 +136,13 @@ public final class ReadTxn {
 
     /** Evaluates a compare against the current revision. */
     boolean evaluate(Command.Compare compare) {
+        checkNotCancelled();
         boolean[] allMatch = {true};
         boolean[] anyKeyExists = {false};
         KeyRange.of(compare.key(), compare.rangeEnd())
                 .ascend(
                         snapshot.root(),
+                        KeyRange.NEWEST,
                         newest -> {
                             if (newest.tombstone()) return true;
                             anyKeyExists[0] = true;

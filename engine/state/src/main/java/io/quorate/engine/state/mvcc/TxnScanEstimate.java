@@ -13,18 +13,23 @@ public final class TxnScanEstimate {
     /** Visiting a key in the index takes about as long as reading this many bytes of values. */
     private static final int BYTES_PER_KEY = 128;
 
-    /** The minimum for a range, which concurrent writes may fill after the estimate. */
-    private static final int BYTES_PER_RANGE = 1024;
+    /** The same for looking up a record in the store, whatever its size. */
+    private static final int BYTES_PER_RECORD = 4 << 10;
+
+    /** What a range, and a single value, may grow by until the transaction is applied. */
+    private static final int GROWTH_BYTES_PER_RANGE = 256 << 10;
+
+    private static final int GROWTH_BYTES_PER_VALUE = 16 << 10;
 
     /** More keys than the ranges of a transaction read before they are deferred. */
     private static final int INLINE_KEYS = 256;
 
     private final long limitBytes;
     private long bytes;
+    private long growthBytes;
     private int scans;
     private long puts;
     private int remainingInlineKeys = INLINE_KEYS;
-    private boolean hasDeletion;
 
     private TxnScanEstimate(long limitBytes) {
         this.limitBytes = limitBytes;
@@ -46,7 +51,15 @@ public final class TxnScanEstimate {
         return bytes;
     }
 
-    /** Returns the number of ranges and of compared values. */
+    /**
+     * Returns an allowance for the writes that are applied between the estimate and the
+     * transaction. They may fill a range that was empty.
+     */
+    public long growthBytes() {
+        return growthBytes;
+    }
+
+    /** Returns the number of ranges, and of values that are compared or written again. */
     public int scans() {
         return scans;
     }
@@ -55,7 +68,11 @@ public final class TxnScanEstimate {
         for (Command.Compare compare : txn.compares()) {
             boolean readsValues = compare.target() == Command.Target.VALUE;
             if (readsValues || compare.rangeEnd().length > 0) {
-                addScan(KeyRange.of(compare.key(), compare.rangeEnd()), readsValues, root);
+                addScan(
+                        KeyRange.of(compare.key(), compare.rangeEnd()),
+                        KeyRange.NEWEST,
+                        readsValues,
+                        root);
             }
         }
         for (Command.Op op : txn.success()) add(op, root);
@@ -65,15 +82,16 @@ public final class TxnScanEstimate {
     private void add(Command.Op op, KeyIndex.Node root) {
         if (op instanceof Command.TxnOp(var nested)) {
             add(nested, root);
-        } else if (op instanceof Command.PutOp) {
+        } else if (op instanceof Command.PutOp(var put)) {
             puts++;
+            if (put.ignoreValue()) {
+                addScan(new KeyRange(put.key(), put.key(), true), KeyRange.NEWEST, true, root);
+            }
         } else if (op instanceof Command.RangeOp(var query) && query.rangeEnd().length > 0) {
             addRead(query, root);
-        } else if (op instanceof Command.DeleteRangeOp(var delete)) {
-            if (delete.rangeEnd().length > 0) {
-                addScan(KeyRange.of(delete.key(), delete.rangeEnd()), false, root);
-            }
-            hasDeletion = true;
+        } else if (op instanceof Command.DeleteRangeOp(var delete)
+                && delete.rangeEnd().length > 0) {
+            addScan(KeyRange.of(delete.key(), delete.rangeEnd()), KeyRange.NEWEST, false, root);
         }
     }
 
@@ -82,8 +100,9 @@ public final class TxnScanEstimate {
         // These are only counted on the apply thread, in logarithmic time.
         if ((query.needsSort() || query.countOnly()) && query.revision() <= 0) return;
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
-        if (query.hasRevisionFilters() || query.revision() > 0 || hasDeletion) {
-            addScan(range, false, root);
+        if (query.hasRevisionFilters() || query.revision() > 0) {
+            // Counting the keys at a past revision also visits those that were deleted later.
+            addScan(range, query.revision() > 0 ? query.revision() : KeyRange.NEWEST, false, root);
             return;
         }
         scans++;
@@ -91,15 +110,23 @@ public final class TxnScanEstimate {
                 entry ->
                         addKey(entry.key.length)
                                 && (entry.tombstone() || remainingInlineKeys-- > 0);
-        if (query.hasDescendingKeyOrder()) range.descend(root, visitor);
-        else range.ascend(root, visitor);
+        if (query.hasDescendingKeyOrder()) range.descend(root, KeyRange.NEWEST, visitor);
+        else range.ascend(root, KeyRange.NEWEST, visitor);
     }
 
-    private void addScan(KeyRange range, boolean readsValues, KeyIndex.Node root) {
+    private void addScan(KeyRange range, long revision, boolean readsValues, KeyIndex.Node root) {
         scans++;
+        growthBytes += range.single() ? GROWTH_BYTES_PER_VALUE : GROWTH_BYTES_PER_RANGE;
         // The earlier puts of the transaction are not in the index yet, and may be in the range.
-        if (!range.single()) bytes += BYTES_PER_RANGE + puts * BYTES_PER_KEY;
-        range.ascend(root, entry -> addKey(readsValues ? entry.recordBytes() : entry.key.length));
+        if (!range.single()) bytes += puts * BYTES_PER_KEY;
+        range.ascend(
+                root,
+                revision,
+                entry ->
+                        addKey(
+                                readsValues && !entry.tombstone()
+                                        ? BYTES_PER_RECORD + entry.recordBytes()
+                                        : entry.key.length));
     }
 
     /** Returns whether the estimate is still within its limit. */

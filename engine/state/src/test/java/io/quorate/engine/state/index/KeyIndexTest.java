@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.schema.KeyValueCodec;
@@ -203,12 +204,32 @@ class KeyIndexTest {
                 assertEquals(
                         subMap.values().stream().filter(v -> existedAt(v, revision)).count(),
                         KeyIndex.countAt(tree.root, from, to, revision));
+                assertVisitsAllExistingKeys(tree.root, from, to, revision);
+                assertVisitsAllExistingKeys(tree.root, from, to, KeyRange.NEWEST);
             }
             if (from != null) {
                 assertSameVersions(
                         tree.model.getOrDefault(from, List.of()), KeyIndex.get(tree.root, from));
             }
         }
+    }
+
+    private static void assertVisitsAllExistingKeys(
+            KeyIndex.Node root, byte[] from, byte[] to, long revision) {
+        List<IndexEntry> ascending = new ArrayList<>();
+        List<IndexEntry> descending = new ArrayList<>();
+        KeyIndex.ascend(root, from, to, revision, ascending::add);
+        KeyIndex.descend(root, from, to, revision, descending::add);
+        List<Version> expected = existingAt(scan(root, from, to, false), revision);
+        assertEquals(expected, existingAt(ascending, revision));
+        assertEquals(expected, existingAt(descending, revision).reversed());
+    }
+
+    private static List<Version> existingAt(List<IndexEntry> entries, long revision) {
+        return entries.stream()
+                .filter(e -> e.visibleAt(revision) != null)
+                .map(Version::of)
+                .toList();
     }
 
     private static boolean existedAt(List<Version> versions, long revision) {
@@ -245,7 +266,7 @@ class KeyIndexTest {
     private static List<IndexEntry> scan(
             KeyIndex.Node root, byte[] from, byte[] to, boolean descending) {
         List<IndexEntry> visitedEntries = new ArrayList<>();
-        if (descending) KeyIndex.descend(root, from, to, visitedEntries::add);
+        if (descending) KeyIndex.descend(root, from, to, Long.MIN_VALUE, visitedEntries::add);
         else KeyIndex.ascend(root, from, to, visitedEntries::add);
         return visitedEntries;
     }
@@ -269,8 +290,32 @@ class KeyIndexTest {
         int[] visitCount = {0};
         KeyIndex.ascend(root, null, null, entry -> ++visitCount[0] < 130);
         assertEquals(130, visitCount[0]);
-        KeyIndex.descend(root, Requests.bytes("0500"), null, entry -> ++visitCount[0] < 260);
+        KeyIndex.descend(
+                root,
+                Requests.bytes("0500"),
+                null,
+                KeyRange.NEWEST,
+                entry -> ++visitCount[0] < 260);
         assertEquals(260, visitCount[0]);
+    }
+
+    @Test
+    void scanSkipsDeletedKeysOnlyFromTheRevisionOfTheirDeletion() {
+        int keyCount = 20_000;
+        Random random = new Random(1);
+        for (int i = 0; i < keyCount; i++) put(Requests.bytes("%05d".formatted(i)), random);
+        mainRevision++;
+        for (int i = 0; i < keyCount; i++) {
+            if (i != keyCount / 2) delete(Requests.bytes("%05d".formatted(i)));
+        }
+        KeyIndex.Node root = index.freeze();
+
+        int[] visitCount = {0};
+        KeyIndex.ascend(root, null, null, mainRevision, _ -> ++visitCount[0] > 0);
+        KeyIndex.descend(root, null, null, mainRevision, _ -> ++visitCount[0] > 0);
+        assertTrue(visitCount[0] < keyCount / 20, visitCount[0] + " keys were visited");
+        assertVisitsAllExistingKeys(root, null, null, mainRevision);
+        assertVisitsAllExistingKeys(root, null, null, mainRevision - 1);
     }
 
     @Test

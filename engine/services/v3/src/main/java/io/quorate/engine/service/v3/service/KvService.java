@@ -127,7 +127,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 () -> {
                     Command.Put put = Requests.put(request);
                     RequestValidator.check(put);
-                    if (!put.prevKv()) return responses.put((Result.Put) propose(put));
+                    if (!put.prevKv()) return responses.put((Result.Put) propose(put, observer));
                     return proposeAndRead(
                             put, observer, result -> responses.put((Result.Put) result));
                 });
@@ -181,7 +181,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn, BooleanSupplier isCancelled) {
-        Supplier<Result.Txn> read = () -> node.state().txn(txn, INLINE_BYTES);
+        Supplier<Result.Txn> read = () -> node.state().txn(txn, INLINE_BYTES, isCancelled);
         return authorizedRead(
                 caller -> node.state().requirePermission(caller, txn),
                 () -> readMetrics.timeReadOnlyTxn(() -> scans.read(txn, isCancelled, read)));
@@ -196,8 +196,7 @@ public final class KvService extends KVGrpc.KVImplBase {
             Command command, StreamObserver<?> observer, Function<Result, Object> toMessage) {
         RevisionPins.Pin pin = node.state().pinReadableRevisions();
         try (pin) {
-            Result result =
-                    command instanceof Command.Txn txn ? propose(txn, observer) : propose(command);
+            Result result = propose(command, observer);
             return result.deferredRevision() == DeferredRange.NONE
                     ? toMessage.apply(result)
                     : streamer.applied(result, UnaryCalls.cancellationCheck(observer));
@@ -205,24 +204,23 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     private Result.Compact compact(Command.Compact compact) {
-        Result.Compact result = (Result.Compact) propose(compact);
+        Result.Compact result =
+                (Result.Compact) CallTrace.propose(node, compact, authenticator.currentCaller());
         if (compact.physical()) {
             node.state().whenCompacted(compact.revision()).join();
         }
         return result;
     }
 
-    private Result propose(Command.Txn txn, StreamObserver<?> observer) {
+    private Result propose(Command command, StreamObserver<?> observer) {
         Caller caller = authenticator.currentCaller();
-        return txnThrottle.propose(
-                txn,
-                caller,
-                UnaryCalls.cancellationCheck(observer),
-                () -> CallTrace.propose(node, txn, caller));
-    }
-
-    private Result propose(Command command) {
-        return CallTrace.propose(node, command, authenticator.currentCaller());
+        BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
+        Supplier<Result> proposal = () -> CallTrace.propose(node, command, caller);
+        return switch (command) {
+            case Command.Txn txn -> txnThrottle.propose(txn, caller, isCancelled, proposal);
+            case Command.Put put -> txnThrottle.propose(put, caller, isCancelled, proposal);
+            default -> proposal.get();
+        };
     }
 
     /**

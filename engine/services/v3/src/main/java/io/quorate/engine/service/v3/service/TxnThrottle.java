@@ -9,6 +9,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.TxnScanEstimate;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -53,7 +54,8 @@ final class TxnThrottle {
      */
     <T> T propose(
             Command.Txn txn, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
-        long bytes = node.state().estimateScan(txn, SMALL_BYTES).bytes();
+        TxnScanEstimate estimate = node.state().estimateScan(txn, SMALL_BYTES);
+        long bytes = estimate.bytes() + estimate.growthBytes();
         if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
         requirePermission(caller, txn);
         boolean isLarge = bytes > SMALL_BYTES;
@@ -66,6 +68,14 @@ final class TxnThrottle {
         } finally {
             pendingBytes.release(permits);
         }
+    }
+
+    /** Like a transaction, a put that keeps its value costs more than the size of its request. */
+    <T> T propose(
+            Command.Put put, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
+        if (!put.ignoreValue()) return proposal.get();
+        var txn = new Command.Txn(List.of(), List.of(new Command.PutOp(put)), List.of());
+        return propose(txn, caller, isCancelled, proposal);
     }
 
     /**

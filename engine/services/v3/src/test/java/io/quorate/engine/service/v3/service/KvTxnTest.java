@@ -303,16 +303,7 @@ class KvTxnTest {
 
     /** The store has 20 values of 1 MB, and 20,000 small keys that may have been deleted. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "value range",
-                "one value",
-                "version",
-                "delete",
-                "filter",
-                "past",
-                "deleted"
-            })
+    @ValueSource(strings = {"value range", "one value", "version", "delete", "filter", "past"})
     void txnThatScansTooMuchIsRejectedBeforeItIsProposed(String kind) {
         for (int i = 0; i < 20; i++) server.kv.put(put("big" + i, "v".repeat(1_000_000)));
         for (int batch = 0; batch < 160; batch++) {
@@ -321,7 +312,6 @@ class KvTxnTest {
             server.kv.txn(puts.build());
         }
         var deleteSmallKeys = delete("k").toBuilder().setRangeEnd(bytes("l")).build();
-        if (kind.equals("deleted")) server.kv.deleteRange(deleteSmallKeys);
         RangeRequest.Builder read = get("k").toBuilder().setRangeEnd(bytes("l"));
         Compare.Builder compare =
                 Compare.newBuilder().setKey(bytes("big0")).setResult(Compare.CompareResult.GREATER);
@@ -333,7 +323,7 @@ class KvTxnTest {
             case "delete" -> scan.addFailure(op(deleteSmallKeys));
             case "filter" -> scan.addSuccess(op(read.setMaxModRevision(1).build()));
             case "past" -> scan.addSuccess(op(read.setRevision(1).build()));
-            default -> scan.addSuccess(op(read.build()));
+            default -> throw new IllegalArgumentException(kind);
         }
         long appliedIndex = server.node.appliedIndex();
 
@@ -347,6 +337,9 @@ class KvTxnTest {
         if (kind.equals("filter")) {
             TxnRequest plainRead = txnOf(op(read.clearMaxModRevision().setLimit(1).build()));
             assertTrue(server.kv.txn(repeat(plainRead, 40)).getSucceeded());
+        } else if (kind.equals("delete")) {
+            server.kv.deleteRange(deleteSmallKeys);
+            assertTrue(server.kv.txn(repeat(scan.build(), 40)).getSucceeded(), "deleted keys");
         }
     }
 

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.v3.TestServer;
@@ -55,8 +56,8 @@ final class TxnThrottleTest {
 
     @Test
     void smallerScansShareTheLimit() {
-        assertEquals("done", proposeSmall(21));
-        assertOverloaded(() -> proposeSmall(22));
+        assertEquals("done", proposeSmall(20));
+        assertOverloaded(() -> proposeSmall(21));
     }
 
     private String proposeSmall(int count) {
@@ -73,14 +74,57 @@ final class TxnThrottleTest {
         assertEquals(EtcdError.TXN_SCANS_TOO_MUCH, failure.error());
     }
 
+    @Test
+    void emptyRangesAreThrottledBecauseOtherWritesMayFillThem() {
+        Compare.Builder empty = Compare.newBuilder().setKey(bytes("x")).setRangeEnd(bytes("y"));
+        assertOverloaded(() -> propose(100, () -> propose(comparing(1, empty))));
+        Command.Txn manyRanges = Requests.txn(comparing(20, empty));
+        assertOverloaded(() ->
+                throttle.propose(
+                        manyRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
+    }
+
+    @Test
+    void smallValuesCountAsLookupsInTheStore() {
+        putSmallKeys("small/", 1000);
+        Compare.Builder all =
+                Compare.newBuilder().setKey(bytes("small/")).setRangeEnd(bytes("small0"));
+        assertEquals("done", propose(comparing(300, all)));
+        TxnRequest values = comparing(300, all.setTarget(Compare.CompareTarget.VALUE));
+        EtcdException failure = assertThrows(EtcdException.class, () -> propose(values));
+        assertEquals(EtcdError.TXN_SCANS_TOO_MUCH, failure.error());
+    }
+
+    @Test
+    void putsThatKeepALargeValueAreThrottled() {
+        PutRequest keep = put("k", "").toBuilder().setIgnoreValue(true).build();
+        assertOverloaded(() -> propose(100, () -> propose(txnOf(op(keep)))));
+        assertOverloaded(() -> propose(100, () -> propose(keep)));
+        assertEquals("done", propose(100, () -> propose(put("k", "v"))));
+    }
+
+    private String propose(PutRequest put) {
+        return throttle.propose(Requests.put(put), Caller.ANONYMOUS, () -> false, () -> "done");
+    }
+
+    private static TxnRequest comparing(int count, Compare.Builder compare) {
+        return TxnRequest.newBuilder()
+                .addAllCompare(Collections.nCopies(count, compare.build()))
+                .build();
+    }
+
+    private void putSmallKeys(String prefix, int count) {
+        for (int first = 0; first < count; first += 100) {
+            TxnRequest.Builder puts = TxnRequest.newBuilder();
+            for (int i = first; i < first + 100; i++) puts.addSuccess(op(put(prefix + i, "")));
+            server.kv.txn(puts.build());
+        }
+    }
+
     /** etcd's Mutex reads the oldest key of its prefix. */
     @Test
     void lockIsNotThrottledByItsEarlierHolders() {
-        for (int batch = 0; batch < 10; batch++) {
-            TxnRequest.Builder puts = TxnRequest.newBuilder();
-            for (int i = 0; i < 100; i++) puts.addSuccess(op(put("lock/" + batch + "/" + i, "")));
-            server.kv.txn(puts.build());
-        }
+        putSmallKeys("lock/", 1000);
         server.kv.deleteRange(delete("lock/").toBuilder().setRangeEnd(bytes("lock0")).build());
         RangeRequest owner =
                 get("lock/").toBuilder()
