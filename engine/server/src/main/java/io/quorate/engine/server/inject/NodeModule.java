@@ -101,7 +101,7 @@ final class NodeModule {
     @Provides
     @Singleton
     static MemoryBudget memory() {
-        return MemoryBudget.ofMaxHeap();
+        return MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
     }
 
     @Provides

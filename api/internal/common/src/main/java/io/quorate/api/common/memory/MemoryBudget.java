@@ -20,15 +20,23 @@ public final class MemoryBudget {
     private static final int RESPONSES_PERCENT = 4;
     private static final int SNAPSHOT_PERCENT = 20;
 
+    /** The heap of an idle member: classes, constants and the tables of libraries. */
+    private static final long IDLE_MEMBER_BYTES = 20 << 20;
+
     private final long heapBytes;
+
+    /** The amount of which the shares are percentages. */
+    private final long sharedBytes;
+
     private final MemoryPool connections;
     private final MemoryPool requests;
     private final MemoryPool raft;
     private final MemoryPool responses;
     private volatile LongSupplier usedStateBytes = this::stateBytes;
 
-    private MemoryBudget(long heapBytes) {
+    private MemoryBudget(long heapBytes, long sharedBytes) {
         this.heapBytes = heapBytes;
+        this.sharedBytes = sharedBytes;
         connections = new MemoryPool("connections", share(CONNECTIONS_PERCENT));
         requests = new MemoryPool("requests", share(REQUESTS_PERCENT));
         raft = new MemoryPool("raft", share(RAFT_PERCENT));
@@ -41,7 +49,18 @@ public final class MemoryBudget {
      * @param heapBytes the heap that the member may use; at least 100
      */
     public static MemoryBudget ofHeap(long heapBytes) {
-        return new MemoryBudget(heapBytes);
+        return new MemoryBudget(heapBytes, heapBytes);
+    }
+
+    /**
+     * Returns a new budget for the heap of a member's process. What an idle member needs counts as
+     * headroom up to a sixteenth of the heap. Below 320 MiB it exceeds that, and the shares shrink.
+     *
+     * @param heapBytes the maximum heap; at least 200
+     */
+    public static MemoryBudget ofMemberHeap(long heapBytes) {
+        long sharedBytes = (heapBytes - IDLE_MEMBER_BYTES) / 15 * 16;
+        return new MemoryBudget(heapBytes, Math.clamp(sharedBytes, heapBytes / 2, heapBytes));
     }
 
     /** Returns a new budget for this JVM's maximum heap. */
@@ -127,6 +146,6 @@ public final class MemoryBudget {
     }
 
     private long share(int percent) {
-        return heapBytes / 100 * percent;
+        return sharedBytes / 100 * percent;
     }
 }
