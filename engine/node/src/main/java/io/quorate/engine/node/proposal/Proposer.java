@@ -53,6 +53,7 @@ import java.util.function.Supplier;
  * the member's own commands never wait.
  *
  * <p>Thread-safe. Unless a proposal waits, all work is done on the caller's thread, without locks.
+ * Only a put that keeps its value reads the key index, and so waits while a snapshot is installed.
  */
 public final class Proposer {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -197,7 +198,11 @@ public final class Proposer {
                         command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
-        return admitAndPost(command, caller, term, idempotent, timeline, /* caughtUp= */ false);
+        // Not repeated after a read barrier: it may wait for a snapshot, which the Raft loop must
+        // not.
+        long cost = state.quotaCost(command);
+        return admitAndPost(
+                command, cost, caller, term, idempotent, timeline, /* caughtUp= */ false);
     }
 
     /**
@@ -206,13 +211,14 @@ public final class Proposer {
      */
     private CompletableFuture<Result> admitAndPost(
             Command command,
+            long quotaCost,
             Caller caller,
             long term,
             boolean idempotent,
             @Nullable ProposalTimeline timeline,
             boolean caughtUp) {
         boolean compacting = state.hasCompactedHistory();
-        boolean fitsQuota = quota.admits(state.quotaCost(command), 0);
+        boolean fitsQuota = quota.admits(quotaCost, 0);
         if (!fitsQuota || !stateMemory.admits(command)) {
             if (fitsQuota && compacting) {
                 return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
@@ -222,8 +228,9 @@ public final class Proposer {
             }
             return readBarrier
                     .get()
-                    .thenCompose(
-                            _ -> admitAndPost(command, caller, term, idempotent, timeline, true));
+                    .thenCompose(_ ->
+                            admitAndPost(
+                                    command, quotaCost, caller, term, idempotent, timeline, true));
         }
         if (isExcessAlarm(command)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());

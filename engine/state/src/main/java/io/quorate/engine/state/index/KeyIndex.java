@@ -347,6 +347,7 @@ public final class KeyIndex {
     private static final class Discarded extends Node {
         Discarded(Node root) {
             liveKeys = root.liveKeys;
+            revision = root.revision;
             heapBytes = root.heapBytes;
         }
 

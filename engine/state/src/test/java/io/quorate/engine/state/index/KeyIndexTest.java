@@ -357,4 +357,15 @@ class KeyIndexTest {
         assertThrows(
                 StorageException.CorruptionException.class, () -> scan(root, null, null, false));
     }
+
+    @Test
+    void discardedIndexWithOnlyDeletedKeysFailsReadsOfThePast() {
+        put(Requests.bytes("a"), new Random(1));
+        mainRevision++;
+        delete(Requests.bytes("a"));
+        index.discard();
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> KeyIndex.ascend(index.freeze(), null, null, mainRevision - 1, _ -> true));
+    }
 }

@@ -58,7 +58,7 @@ final class TxnThrottle {
         long bytes = estimate.bytes() + estimate.growthBytes();
         if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
         requirePermission(caller, txn);
-        boolean isLarge = bytes > SMALL_BYTES;
+        boolean isLarge = estimate.bytes() > SMALL_BYTES || bytes >= MAX_PENDING_BYTES;
         int permits = isLarge ? MAX_PENDING_BYTES : (int) bytes;
         acquire(permits);
         try {

@@ -78,7 +78,12 @@ final class TxnThrottleTest {
     void emptyRangesAreThrottledBecauseOtherWritesMayFillThem() {
         Compare.Builder empty = Compare.newBuilder().setKey(bytes("x")).setRangeEnd(bytes("y"));
         assertOverloaded(() -> propose(100, () -> propose(comparing(1, empty))));
-        Command.Txn manyRanges = Requests.txn(comparing(20, empty));
+        Command.Txn someRanges = Requests.txn(comparing(128, empty));
+        assertEquals(
+                "done",
+                throttle.propose(
+                        someRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
+        Command.Txn manyRanges = Requests.txn(comparing(256, empty));
         assertOverloaded(() ->
                 throttle.propose(
                         manyRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
