@@ -41,6 +41,7 @@ final class RocksDatabase implements AutoCloseable {
     private boolean deleteOnClose; // guarded by this
 
     RocksDatabase(Path path, long cacheBytes, long memtableBytes) {
+        ManifestVerifier.verify(path);
         this.path = path;
         cache = new LRUCache(cacheBytes);
         options =

@@ -13,6 +13,7 @@ import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ServiceHost;
@@ -71,6 +72,10 @@ final class InPlaceMigrationIT {
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void clusterMovesToQuorateAndBackWithoutLosingWritesOrEvents() throws Exception {
         startEtcdCluster();
+        // A new etcd member reports 3.5.0 until it has migrated its storage in the background.
+        Cluster.await(
+                () -> identities().stream().allMatch(id -> id.storageVersion().equals("3.7.0")),
+                () -> identities().toString());
         List<Identity> originalIdentities = identities();
         load =
                 new MigrationLoad(
