@@ -54,7 +54,7 @@ public final class BackendQuota {
         return admits(QuotaCost.of(command), pendingBytes);
     }
 
-    /** The same for a command whose {@link QuotaCost} is known. */
+    /** Like {@link #admits(Command, long)}, given the {@link QuotaCost} of the command. */
     public boolean admits(long cost, long pendingBytes) {
         // Check for history first: a compaction that ends in between has then reduced the size.
         if (maxBytes < 0 || hasCompactedHistory.getAsBoolean()) {

@@ -198,8 +198,7 @@ public final class Proposer {
                         command, state.alarms(), state.auth().memoryBytes())) {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
-        // Not repeated after a read barrier: it may wait for a snapshot, which the Raft loop must
-        // not.
+        // This can block on a snapshot installation, and a retry runs on the Raft loop.
         long cost = state.quotaCost(command);
         return admitAndPost(
                 command, cost, caller, term, idempotent, timeline, /* caughtUp= */ false);

@@ -4,6 +4,8 @@ import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.spi.storage.LogPosition;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The state that a consistent read needs. It is replaced atomically after each command.
  *
@@ -16,7 +18,13 @@ public record IndexSnapshot(
         KeyIndex.Node root, long revision, long compactRevision, LogPosition applied) {
     /** Returns the size of the current record of a key, or 0 if the key does not exist. */
     public int recordBytes(byte[] key) {
+        IndexEntry current = current(key);
+        return current == null ? 0 : current.recordBytes();
+    }
+
+    /** Returns the current version of a key, or null if the key does not exist. */
+    @Nullable IndexEntry current(byte[] key) {
         IndexEntry newest = KeyIndex.get(root, key);
-        return newest == null || newest.tombstone() ? 0 : newest.recordBytes();
+        return newest == null || newest.tombstone() ? null : newest;
     }
 }

@@ -61,8 +61,7 @@ public final class ReadTxn {
 
     /** Returns the current version of a key, or null if the key does not exist. */
     public @Nullable IndexEntry current(byte[] key) {
-        IndexEntry newest = KeyIndex.get(snapshot.root(), key);
-        return newest == null || newest.tombstone() ? null : newest;
+        return snapshot.current(key);
     }
 
     public KeyValue load(IndexEntry entry) {

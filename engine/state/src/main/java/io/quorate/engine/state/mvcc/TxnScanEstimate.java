@@ -13,7 +13,7 @@ public final class TxnScanEstimate {
     /** Visiting a key in the index takes about as long as reading this many bytes of values. */
     private static final int BYTES_PER_KEY = 128;
 
-    /** The same for looking up a record in the store, whatever its size. */
+    /** The fixed cost of reading a record from the store, in the same unit. */
     private static final int BYTES_PER_RECORD = 4 << 10;
 
     /** What a range, and a single value, may grow by until the transaction is applied. */

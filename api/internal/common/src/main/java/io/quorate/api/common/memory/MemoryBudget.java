@@ -53,8 +53,9 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns a new budget for the heap of a member's process. What an idle member needs counts as
-     * headroom up to a sixteenth of the heap. Below 320 MiB it exceeds that, and the shares shrink.
+     * Returns a new budget for the heap of a member's process. It equals {@link #ofHeap} from 320
+     * MiB upward. In a smaller heap the shares shrink, by at most half, so that the 20 MiB that an
+     * idle member uses do not consume the garbage collector's headroom.
      *
      * @param heapBytes the maximum heap; at least 200
      */
