@@ -140,22 +140,33 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible builds: the fixed timestamp of jar entries. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- directory: what bin/etcd needs; tarball: also the AOT caches and the plain tarball; all: every format (profile packaging). -->
+    <!-- directory: what bin/etcd needs; tarball: also the plain tarball; all: every format (profile packaging). -->
     <assemble>tarball</assemble>
-    <!-- JUnit tags that Surefire and Failsafe skip. The profiles packaging and slow each replace their own tag. -->
-    <excludedGroups>${excluded.packaging},${excluded.slow}</excludedGroups>
-    <excluded.packaging>packaging</excluded.packaging>
-    <excluded.slow>slow</excluded.slow>
+    <!-- Whether to record the AOT caches of the unpacked distribution. The first test tier starts too few members to gain from them. -->
+    <aot>${skipTests}</aot>
+    <!-- The first test tier: tests with neither tag. The profiles ci and nightly select the others. -->
+    <excludedGroups>ci,nightly</excludedGroups>
+    <!-- Failsafe ignores -DskipTests since version 3.6. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <!-- The java executable for build programs: the toolchain's, unless Maven's own JDK is new enough. -->
     <build.java>java</build.java>
-    <module-info-as-17.phase>process-classes</module-info-as-17.phase>
-    <!-- Extra JVM arguments for all tests. Most tests end before C2 pays off; enable it for long runs with -Dtest.jvm= -->
-    <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
+    <!-- JVM arguments that minimize the CPU time of short tests. For long runs, use the JVM's defaults with -Dtest.jvm= -->
+    <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn128m -XX:+UseTransparentHugePages</test.jvm>
     <!-- Extra JVM arguments of one module's tests. -->
     <test.jvm.args/>
     <!-- The JaCoCo agent, set by the profile coverage. -->
     <test.agent/>
-    <test.argLine>"-Djava.util.logging.config.file=${maven.multiModuleProjectDirectory}/.build/test-logging.properties" ${test.jvm} ${test.jvm.args}</test.argLine>
+    <!-- The time limit of each test and lifecycle method without @Timeout, in JUnit's format. -->
+    <test.timeout>3m</test.timeout>
+    <!-- The time limit of a test JVM in seconds, for a hang outside those methods. -->
+    <test.jvm.timeout>900</test.jvm.timeout>
+    <!-- A test runs on a separate thread, so that it fails on time even if it ignores the interrupt. -->
+    <test.argLine>"-Djava.util.logging.config.file=${maven.multiModuleProjectDirectory}/.build/test-logging.properties"
+      -Djunit.jupiter.execution.timeout.default=${test.timeout}
+      -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD
+      -Djunit.jupiter.execution.timeout.mode=disabled_on_debug
+      ${test.jvm} ${test.jvm.args}</test.argLine>
     <!-- Extra -Xlint keys of one module, for example ",-deprecation". -->
     <lint.off/>
   </properties>
@@ -962,8 +973,7 @@
           <configuration>
             <argLine>@{test.agent} ${test.argLine}</argLine>
             <trimStackTrace>false</trimStackTrace>
-            <!-- A test that hangs fails its module. -->
-            <forkedProcessTimeoutInSeconds>4500</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${test.jvm.timeout}</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
         <plugin>
@@ -976,7 +986,7 @@
             <!-- As in Surefire, so that a test runs the same way under either plugin. -->
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <trimStackTrace>false</trimStackTrace>
-            <forkedProcessTimeoutInSeconds>4500</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${test.jvm.timeout}</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
         <plugin>
@@ -1003,6 +1013,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-assembly-plugin</artifactId>
           <version>3.8.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
@@ -1049,7 +1064,7 @@
                   <!-- Enforcer cannot see the JDKs that the next plugin discovers, so it explains that plugin's error in advance. -->
                   <level>WARN</level>
                   <version>[25,)</version>
-                  <message>Quorate needs JDK 25, and Maven runs on Java ${java.version}. The build now looks for an installed JDK 25. If it stops with "Cannot find matching toolchain", install one and set JAVA_HOME to it.</message>
+                  <message>Quorate needs JDK 25, and Maven runs on Java ${java.version}. The build now looks for an installed JDK 25. If it stops with "Cannot find matching toolchain", install one. To build faster, run .build/mvn instead of mvn.</message>
                 </requireJavaVersion>
               </rules>
             </configuration>
@@ -1075,31 +1090,6 @@
         </executions>
       </plugin>
       <plugin>
-        <!--
-          The jar plugin runs the `jar` tool of the JVM that runs Maven. An older one cannot read a module-info.class
-          of version 69, so the descriptor alone is compiled once more as version 61.
-        -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>module-info-as-17</id>
-            <phase>${module-info-as-17.phase}</phase>
-            <goals>
-              <goal>compile</goal>
-            </goals>
-            <configuration>
-              <release>17</release>
-              <includes>
-                <include>module-info.java</include>
-              </includes>
-              <useIncrementalCompilation>false</useIncrementalCompilation>
-              <staleMillis>-2000000000</staleMillis>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <executions>
@@ -1113,7 +1103,7 @@
       </plugin>
       <plugin>
         <!--
-          mvn -N spotless:apply formats all Java sources; the profile analysis checks them. Both need Maven to run on JDK 25,
+          .build/mvn -N spotless:apply formats all Java sources; the profile analysis checks them. Both need Maven to run on JDK 25,
           because google-java-format parses with the compiler of the running JVM.
         -->
         <groupId>com.diffplug.spotless</groupId>
@@ -1263,8 +1253,41 @@
       </activation>
       <properties>
         <build.java>${java.home}/bin/java</build.java>
-        <module-info-as-17.phase>none</module-info-as-17.phase>
       </properties>
+    </profile>
+    <profile>
+      <!--
+        The jar plugin runs the jar tool of the JVM that runs Maven, and an older one rejects a module descriptor of class file
+        version 69. The format is the same in version 61 (Java 17), so this sets the eighth byte to 61, which is "=".
+      -->
+      <id>older-jdk</id>
+      <activation>
+        <jdk>(,25)</jdk>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>module-info-as-17</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <replaceregexp match="^(.{7})." replace="\1=" flags="s" encoding="ISO-8859-1">
+                      <fileset dir="${project.build.outputDirectory}" includes="module-info.class" erroronmissingdir="false"/>
+                    </replaceregexp>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- -Dtest=NAME selects any test class, *IT included. Surefire runs it, and Failsafe runs nothing. -->
@@ -1276,22 +1299,46 @@
       </activation>
       <properties>
         <skipITs>true</skipITs>
-        <excluded.slow>unused</excluded.slow>
+        <aot>true</aot>
+        <excludedGroups/>
       </properties>
     </profile>
     <profile>
-      <!-- Also builds the tarball with a runtime, the image, the deb and the rpm, and runs the tests tagged "packaging". -->
+      <!-- Also builds the tarball with a runtime, the image, the deb and the rpm. -->
       <id>packaging</id>
       <properties>
         <assemble>all</assemble>
-        <excluded.packaging>unused</excluded.packaging>
       </properties>
     </profile>
     <profile>
-      <!-- Also runs the tests tagged "slow": long fault-injection, soak and differential tests. -->
-      <id>slow</id>
+      <!-- Runs only the second test tier. Its classes are all named *IT, so Surefire need not start a JVM to look for them. -->
+      <id>ci</id>
       <properties>
-        <excluded.slow>unused</excluded.slow>
+        <aot>true</aot>
+        <groups>ci</groups>
+        <excludedGroups>nightly</excludedGroups>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Runs the tests of all three tiers, with the packages that they need. -->
+      <id>nightly</id>
+      <properties>
+        <assemble>all</assemble>
+        <aot>true</aot>
+        <excludedGroups/>
+        <test.timeout>60m</test.timeout>
+        <test.jvm.timeout>21600</test.jvm.timeout>
       </properties>
     </profile>
     <profile>
@@ -1313,7 +1360,7 @@
                   <rules>
                     <requireJavaVersion>
                       <version>[25,)</version>
-                      <message>The profile "analysis" needs Maven itself to run on JDK 25, not on Java ${java.version}. Set JAVA_HOME to a JDK 25.</message>
+                      <message>The profile "analysis" needs Maven itself to run on JDK 25, not on Java ${java.version}. Run .build/mvn instead of mvn.</message>
                     </requireJavaVersion>
                   </rules>
                 </configuration>
@@ -1395,7 +1442,7 @@
     </profile>
     <profile>
       <!--
-        Records coverage in the test JVMs. Afterwards, mvn -N -Pcoverage antrun:run writes one report for all modules to
+        Records coverage in the test JVMs. Afterwards, .build/mvn -N -Pcoverage antrun:run writes one report for all modules to
         target/coverage. Servers that tests start as separate processes are not measured.
       -->
       <id>coverage</id>
@@ -1423,7 +1470,6 @@
             <!-- JaCoCo's Ant task finds modules by pattern; its report-aggregate goal would need a list of them. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.2.0</version>
             <inherited>false</inherited>
             <dependencies>
               <dependency>

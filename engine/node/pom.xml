@@ -13,6 +13,8 @@
   <description>One cluster member: drives Raft over the storage and transport SPIs and applies committed entries.</description>
 
   <properties>
+    <!-- Most other modules wait for these tests, so they run in two JVMs. -->
+    <forkCount>2</forkCount>
     <!-- Tests capture the output of System.Logger, and count allocated bytes. -->
     <test.jvm.args>--add-modules java.logging,jdk.management --add-reads io.quorate.engine.node=java.logging,java.management,jdk.management</test.jvm.args>
   </properties>

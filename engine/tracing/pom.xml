@@ -12,6 +12,11 @@
   <name>Quorate engine/tracing</name>
   <description>Exports the spans of requests with the OpenTelemetry SDK.</description>
 
+  <properties>
+    <!-- The default limit of the final export is too short for a busy machine. -->
+    <test.jvm.args>-Dquorate.tracing.flush.seconds=60</test.jvm.args>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

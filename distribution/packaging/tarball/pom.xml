@@ -164,6 +164,7 @@
                 <argument>${project.basedir}/quorate.yml</argument>
                 <argument>${project.build.outputTimestamp}</argument>
                 <argument>${assemble}</argument>
+                <argument>${aot}</argument>
               </arguments>
             </configuration>
           </execution>

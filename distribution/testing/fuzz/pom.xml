@@ -12,11 +12,6 @@
   <name>Quorate distribution/testing/fuzz</name>
   <description>Harness that runs fuzz targets under Jazzer and replays their corpora in JUnit.</description>
 
-  <properties>
-    <!-- This library is on the class path of tests and has no module descriptor. -->
-    <module-info-as-17.phase>none</module-info-as-17.phase>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

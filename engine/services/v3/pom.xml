@@ -13,6 +13,8 @@
   <description>The gRPC services of the etcd v3 API.</description>
 
   <properties>
+    <!-- Most other modules wait for these tests, so they run in two JVMs. -->
+    <forkCount>2</forkCount>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->
     <test.jvm.args>--add-reads io.quorate.engine.service.v3=com.google.common</test.jvm.args>
   </properties>

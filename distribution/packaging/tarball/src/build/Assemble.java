@@ -24,8 +24,9 @@ import java.util.zip.ZipOutputStream;
  * next to {@code lib}, the licenses of all jars, and AOT caches recorded for this path. The
  * distribution's own {@code quorate-pack} then builds the tarballs, the image and the packages.
  *
- * <p>The last argument is {@code all} for every format, {@code tarball} for the plain tarball only,
- * or {@code directory} for the directory alone, without AOT caches.
+ * <p>The next to last argument is {@code all} for every format, {@code tarball} for the plain
+ * tarball only, or {@code directory} for the directory alone, without AOT caches. The last one is
+ * {@code true} to record the caches.
  */
 public final class Assemble {
     /** The programs with an AOT cache, each with its script and subcommand. */
@@ -59,7 +60,7 @@ public final class Assemble {
         if (!allFormats && !args[5].equals("tarball")) return;
 
         runPackager(home, recipe, allFormats);
-        recordAotCaches(home);
+        if (Boolean.parseBoolean(args[6])) recordAotCaches(home);
     }
 
     /**

@@ -1,4 +1,4 @@
-// Prints how Go parses each URL of the standard input; see GoUrlTest. Lines are hex-encoded.
+// Prints how Go parses each URL of the standard input; see GoUrlIT. Lines are hex-encoded.
 package main
 
 import (

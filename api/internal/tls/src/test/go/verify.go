@@ -1,4 +1,4 @@
-// Verifies the certificates of CertificateCasesTest with Go's TLS stack, as etcd's tools do.
+// Verifies the certificates of CertificateCasesIT with Go's TLS stack, as etcd's tools do.
 //
 //	go run verify.go DIR
 //

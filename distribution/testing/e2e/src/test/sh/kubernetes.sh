@@ -37,5 +37,5 @@ esac
 
 "$here/real-etcd.sh"
 cd "$here/../../../../../.."
-exec mvn -ntp verify -pl distribution/testing/e2e -am -Dtest=KubeApiServerIT -Dsurefire.failIfNoSpecifiedTests=false \
+exec .build/mvn -ntp verify -pl distribution/testing/e2e -am -Dtest=KubeApiServerIT -Dsurefire.failIfNoSpecifiedTests=false \
     "-Dkube.apiserver=$program" "$@"

@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static io.quorate.api.client.FakeCluster.configFor;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -20,7 +22,9 @@ import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +46,7 @@ final class ClientTest {
     }
 
     private Client newClient(String... endpoints) {
-        return newClient(ClientConfig.of(endpoints));
+        return newClient(configFor(endpoints));
     }
 
     private Client newClient(ClientConfig config) {
@@ -52,10 +56,12 @@ final class ClientTest {
     }
 
     /** Returns an endpoint on which no server is listening. */
-    private static String unreachableEndpoint() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "http://127.0.0.1:" + socket.getLocalPort();
-        }
+    private String unreachableEndpoint() throws IOException {
+        // The port stays bound, so that no server can take it.
+        Socket socket = new Socket();
+        resources.add(socket);
+        socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        return "http://127.0.0.1:" + socket.getLocalPort();
     }
 
     private static Status.Code failureCodeOf(Runnable call) {
@@ -266,7 +272,7 @@ final class ClientTest {
     void tokenIsCachedAndRenewedWhenRejected() throws IOException {
         cluster.requiredToken.set(Optional.of("none yet"));
         ClientConfig config =
-                ClientConfig.of(cluster.startMember().endpoint()).withCredentials("root", "secret");
+                configFor(cluster.startMember().endpoint()).withCredentials("root", "secret");
         Client client = newClient(config);
         client.kv().put("a", "1");
         client.kv().put("a", "2");
@@ -280,8 +286,7 @@ final class ClientTest {
     @Test
     void fixedTokenIsSentAndNeverRenewed() throws IOException {
         cluster.requiredToken.set(Optional.of("secret"));
-        ClientConfig config =
-                ClientConfig.of(cluster.startMember().endpoint()).withAuthToken("secret");
+        ClientConfig config = configFor(cluster.startMember().endpoint()).withAuthToken("secret");
         Client client = newClient(config);
         client.kv().put("a", "1");
         cluster.requiredToken.set(Optional.of("another"));
@@ -296,7 +301,7 @@ final class ClientTest {
         cluster.requiredToken.set(Optional.of("none yet"));
         Client client =
                 newClient(
-                        ClientConfig.of(cluster.startMember().endpoint())
+                        configFor(cluster.startMember().endpoint())
                                 .withCredentials("root", "wrong"));
         assertEquals(Status.Code.INVALID_ARGUMENT, failureCodeOf(() -> client.kv().get("a")));
     }
@@ -305,7 +310,7 @@ final class ClientTest {
     void credentialsAreIgnoredWhenAuthIsDisabled() throws IOException {
         Client client =
                 newClient(
-                        ClientConfig.of(cluster.startMember().endpoint())
+                        configFor(cluster.startMember().endpoint())
                                 .withCredentials("root", "secret"));
         client.kv().put("a", "1");
         assertEquals(2, cluster.revision());
@@ -314,8 +319,7 @@ final class ClientTest {
     @Test
     void requireLeaderIsSentAsMetadata() throws IOException {
         Client client =
-                newClient(
-                        ClientConfig.of(cluster.startMember().endpoint()).withRequireLeader(true));
+                newClient(configFor(cluster.startMember().endpoint()).withRequireLeader(true));
         client.kv().get("a");
         var hasLeaderKey = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
         assertEquals("true", cluster.receivedMetadata.getLast().get(hasLeaderKey));
@@ -352,7 +356,7 @@ final class ClientTest {
     @Test
     void oversizedRequestFailsWithoutBeingSent() throws IOException {
         ClientConfig config =
-                ClientConfig.of(cluster.startMember().endpoint())
+                configFor(cluster.startMember().endpoint())
                         .withMaxMessageBytes(100, Integer.MAX_VALUE);
         Client client = newClient(config);
         var failure =

@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.connection.ClientConfig;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Context;
@@ -37,6 +38,7 @@ import io.quorate.api.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -108,6 +110,11 @@ public final class FakeCluster implements AutoCloseable {
     public static NettyServerBuilder serverBuilderOnEphemeralPort() {
         return NettyServerBuilder.forAddress(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    }
+
+    /** Returns a configuration whose connect timeout does not expire on a slow machine. */
+    static ClientConfig configFor(String... endpoints) {
+        return ClientConfig.of(endpoints).withTimeouts(Duration.ofMinutes(1), Duration.ZERO);
     }
 
     FakeMember startMember() throws IOException {

@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static io.quorate.api.client.FakeCluster.configFor;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.client.connection.ClientConfig;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -15,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -51,24 +51,23 @@ final class LeaseKeepAliveTest {
     }
 
     private Client newClient(String... endpoints) {
-        return closeLater(Client.connect(ClientConfig.of(endpoints)));
+        return closeLater(Client.connect(configFor(endpoints)));
     }
 
     @Test
     void renewalsResumeAfterConnectionReset() throws Exception {
-        // Reconnecting can take a while on a slow machine.
-        cluster.ttlSeconds = 6;
+        // No periodic renewal is due, so each response follows a new connection.
+        cluster.ttlSeconds = 600;
         createLease(7);
         ResettingProxy proxy = closeLater(new ResettingProxy(cluster.startMember().port()));
         Client client = newClient(proxy.endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var keepAlive =
                 client.leases().keepAlive(7, response -> renewedTtls.add(response.getTTL()))) {
-            assertEquals(6, renewedTtls.take());
+            assertEquals(600, renewedTtls.take());
             for (int i = 0; i < 3; i++) {
                 proxy.resetConnections();
-                renewedTtls.clear();
-                assertEquals(6, renewedTtls.take());
+                assertEquals(600, renewedTtls.take());
             }
             assertFalse(keepAlive.completion().isDone());
             assertTrue(proxy.acceptedConnections() >= 4);
@@ -83,12 +82,7 @@ final class LeaseKeepAliveTest {
         for (int i = 1; i <= leaseCount; i++) {
             createLease(i);
         }
-        // The connect timeout also limits the wait for the first responses, and a cold server is
-        // slow.
-        ClientConfig config =
-                ClientConfig.of(cluster.startMember().endpoint())
-                        .withTimeouts(Duration.ofSeconds(40), Duration.ZERO);
-        Client client = closeLater(Client.connect(config));
+        Client client = newClient(cluster.startMember().endpoint());
         CountDownLatch renewedTwice = new CountDownLatch(2 * leaseCount);
         List<LeaseKeepAlive> keepAlives = new ArrayList<>();
         for (int i = 1; i <= leaseCount; i++) {
@@ -115,6 +109,7 @@ final class LeaseKeepAliveTest {
     @Test
     @Tag("LE-07")
     void lostLeaseFailsWithoutAffectingOthers() throws Exception {
+        cluster.ttlSeconds = 600;
         createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
@@ -134,6 +129,7 @@ final class LeaseKeepAliveTest {
 
     @Test
     void closedKeepAliveCompletesNormallyAndCanRestart() throws Exception {
+        cluster.ttlSeconds = 600;
         createLease(7);
         Client client = newClient(cluster.startMember().endpoint());
         for (int i = 0; i < 3; i++) {
@@ -150,11 +146,7 @@ final class LeaseKeepAliveTest {
     void keepAliveFailsWhenTtlElapsesWithoutResponse() throws Exception {
         createLease(7);
         ResettingProxy proxy = new ResettingProxy(cluster.startMember().port());
-        Client client =
-                closeLater(
-                        Client.connect(
-                                ClientConfig.of(proxy.endpoint())
-                                        .withTimeouts(Duration.ofSeconds(1), Duration.ZERO)));
+        Client client = newClient(proxy.endpoint());
         var renewedTtls = new LinkedBlockingQueue<Long>();
         try (var keepAlive =
                 client.leases().keepAlive(7, response -> renewedTtls.add(response.getTTL()))) {

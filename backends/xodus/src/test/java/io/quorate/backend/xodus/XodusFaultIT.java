@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 
 import java.util.Map;
 
-@Tag("slow")
+@Tag("ci")
 class XodusFaultIT extends FaultContract {
     @Override
     protected StorageProvider provider() {

@@ -1,8 +1,8 @@
 package io.quorate.packager;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,6 +16,7 @@ import java.util.Map;
  * database. Installation must fail while Debian's etcd-server is removed but not purged, because a
  * later purge would delete the data directory.
  */
+@Tag("ci")
 class PreinstIT {
     @TempDir Path dpkgDatabase;
 
@@ -29,7 +30,6 @@ class PreinstIT {
     void installFailsWhileEtcdServerAwaitsPurge(
             String action, String packageName, String status, int expectedExitCode)
             throws Exception {
-        assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-query")), "dpkg is not installed");
         Files.writeString(
                 dpkgDatabase.resolve("status"),
                 "Package: %s\nStatus: %s\nVersion: 1\nArchitecture: all\n"

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.common.Latin1Strings;
 
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +21,6 @@ final class CompletionScriptIT {
     @Test
     @Tag("CT-60")
     void bashOffersCandidatesFromTool() throws IOException, InterruptedException {
-        Assumptions.assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "bash is not installed");
         Path toolExecutable = directory.resolve("tool");
         Files.writeString(
                 toolExecutable,

@@ -127,7 +127,10 @@ final class ProxyAuthTest {
     }
 
     private static Client connect(String name, String password) {
-        ClientConfig config = ClientConfig.of(proxy.address().text());
+        // The connect timeout also limits authentication.
+        ClientConfig config =
+                ClientConfig.of(proxy.address().text())
+                        .withTimeouts(Duration.ofMinutes(1), Duration.ZERO);
         return Client.connect(name.isEmpty() ? config : config.withCredentials(name, password));
     }
 

@@ -118,9 +118,8 @@ public final class TestMember implements AutoCloseable {
     }
 
     public static Client connectClient(String... endpoints) {
-        return Client.connect(
-                ClientConfig.of(endpoints)
-                        .withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(TIMEOUT_SECONDS)));
+        Duration timeout = Duration.ofSeconds(TIMEOUT_SECONDS);
+        return Client.connect(ClientConfig.of(endpoints).withTimeouts(timeout, timeout));
     }
 
     public static void await(String description, BooleanSupplier condition) {

@@ -96,9 +96,11 @@ class GatewayTest {
     @Tag("SD-46")
     void failedEndpointIsDeactivatedAndReactivated() throws Exception {
         ServerSocket healthyServer = startServer(0);
-        ServerSocket stoppedServer = startServer(0);
-        int port = stoppedServer.getLocalPort();
-        stoppedServer.close();
+        // Refuses connections, and keeps other processes from taking the port.
+        Socket reservation = new Socket();
+        resources.add(reservation);
+        reservation.bind(new InetSocketAddress(LOOPBACK, 0));
+        int port = reservation.getLocalPort();
         Gateway gateway = startGateway(Duration.ofMillis(1), port, healthyServer.getLocalPort());
         assertEquals(
                 "\"msg\":\"ready to proxy client requests\",\"endpoints\":"
@@ -110,6 +112,7 @@ class GatewayTest {
         assertTrue(
                 awaitLogLine("deactivated").contains("127.0.0.1:" + port),
                 "the failed endpoint is deactivated");
+        reservation.close();
         ServerSocket restartedServer = startServer(port);
         assertTrue(
                 awaitLogLine("\"activated\"").contains("127.0.0.1:" + port),

@@ -35,7 +35,7 @@ final class ElectionTickAdvanceTest {
     private static final int ELECTION_TICKS = 10;
     private static final Duration TICK = Duration.ofMillis(100);
 
-    private final TestNetwork network = new TestNetwork();
+    private final TestNetwork network = new TestNetwork(System::nanoTime);
     private final Map<String, ManualMember> members = new TreeMap<>();
 
     @AfterEach

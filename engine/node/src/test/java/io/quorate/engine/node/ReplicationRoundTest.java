@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /** Tests the batching of proposals while a replication round cannot commit. */
 class ReplicationRoundTest {
@@ -32,7 +33,8 @@ class ReplicationRoundTest {
     /** Leaves one entry that only {@link #follower} has made durable, and stops the clock. */
     @BeforeEach
     void startRoundThatCannotCommit() {
-        cluster.nanoTime = () -> frozen ? frozenNanos : System.nanoTime();
+        LongSupplier clock = cluster.nanoTime;
+        cluster.nanoTime = () -> frozen ? frozenNanos : clock.getAsLong();
         for (String name : List.of("a", "b", "c")) {
             SimulatedLog log = new SimulatedLog();
             var state = TestCluster.openState(TestCluster.memoryProvider(), null);
@@ -47,7 +49,7 @@ class ReplicationRoundTest {
         TestMember.await(leader.put("key", "value"));
         assertTrue(cluster.hashesMatch());
 
-        frozenNanos = System.nanoTime();
+        frozenNanos = clock.getAsLong();
         frozen = true;
         logs.forEach((replica, log) -> {
             if (replica != follower) log.stall();

@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -49,7 +50,8 @@ import java.util.random.RandomGenerator;
  *
  * <p>All members tick in lockstep: the next tick comes only after each has processed the previous
  * one and the resulting messages. On an overloaded machine logical time therefore slows down, and a
- * leader that is waiting for CPU is not considered failed.
+ * leader that is waiting for CPU is not considered failed. The members' clock advances with the
+ * ticks, so a stall does not cause request timeouts either.
  */
 public final class TestCluster implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(20);
@@ -66,7 +68,8 @@ public final class TestCluster implements AutoCloseable {
     /** A member that does not process a tick within this time is not waited for. */
     private static final long TICK_TIMEOUT_SECONDS = 5;
 
-    public final TestNetwork network = new TestNetwork();
+    private final AtomicLong nanos = new AtomicLong(1);
+    public final TestNetwork network = new TestNetwork(nanos::get);
     public final Map<String, Replica> replicas = new TreeMap<>();
     private final Map<String, List<String>> initialCluster;
 
@@ -74,7 +77,7 @@ public final class TestCluster implements AutoCloseable {
     Supplier<MemoryBudget> memory = MemoryBudget::ofMaxHeap;
 
     /** The monotonic clock of each member that starts. */
-    LongSupplier nanoTime = System::nanoTime;
+    LongSupplier nanoTime = nanos::get;
 
     private final long snapshotCount;
     private final long catchUpEntries;
@@ -90,11 +93,12 @@ public final class TestCluster implements AutoCloseable {
         this.initialCluster = initialCluster;
         this.snapshotCount = snapshotCount;
         this.catchUpEntries = catchUpEntries;
-        long nanos = TICK.toNanos();
-        tickScheduler.scheduleWithFixedDelay(this::tick, nanos, nanos, TimeUnit.NANOSECONDS);
+        long delay = TICK.toNanos();
+        tickScheduler.scheduleWithFixedDelay(this::tick, delay, delay, TimeUnit.NANOSECONDS);
     }
 
     private void tick() {
+        nanos.addAndGet(TICK.toNanos());
         if (ticksStopped) return;
         tickCallbacks.values().forEach(Runnable::run);
         // One hop for the requests and one for the responses.
@@ -182,7 +186,7 @@ public final class TestCluster implements AutoCloseable {
         return new TestCluster(initialCluster, snapshotCount, catchUpEntries);
     }
 
-    /** Stops ticking all members. */
+    /** Stops ticking all members. Their clock keeps running. */
     public void stopTicks() {
         ticksStopped = true;
     }

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 
 /** An in-memory network with fault injection. */
 public final class TestNetwork implements AutoCloseable {
@@ -42,6 +43,12 @@ public final class TestNetwork implements AutoCloseable {
     private final Set<Long> blackholedMembers = ConcurrentHashMap.newKeySet();
     private final Map<Long, Integer> maxMessageBytes = new ConcurrentHashMap<>();
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final LongSupplier nanoTime;
+
+    /** Creates a network that records connection times with the given monotonic clock. */
+    TestNetwork(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
 
     /** Returns the transport factory for a member. */
     TransportFactory transportFactory() {
@@ -186,7 +193,7 @@ public final class TestNetwork implements AutoCloseable {
 
         @Override
         public void putPeer(Peer peer) {
-            connectedSinceByPeer.put(peer.memberId(), System.nanoTime());
+            connectedSinceByPeer.put(peer.memberId(), nanoTime.getAsLong());
         }
 
         @Override

@@ -2,12 +2,11 @@ package io.quorate.engine.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.util.Random;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
 /**
  * Runs Raft groups under random faults: messages are lost, reordered and duplicated; members crash,
@@ -22,22 +21,20 @@ import java.util.stream.Stream;
 class RandomGroupTest {
     private static final int EVENTS = Integer.getInteger("quorate.raft.events", 4_000);
 
-    @TestFactory
-    Stream<DynamicTest> safetyHoldsUnderRandomFaults() {
+    static LongStream seeds() {
         var fixedSeed = Long.getLong("quorate.raft.seed");
-        var seeds =
-                fixedSeed != null
-                        ? LongStream.of(fixedSeed)
-                        : LongStream.rangeClosed(1, Integer.getInteger("quorate.raft.runs", 60));
-        return seeds.mapToObj(
-                seed -> DynamicTest.dynamicTest("seed " + seed, () -> runSimulation(seed, EVENTS)));
+        return fixedSeed != null
+                ? LongStream.of(fixedSeed)
+                : LongStream.rangeClosed(1, Integer.getInteger("quorate.raft.runs", 60));
     }
 
-    private static void runSimulation(long seed, int events) {
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void safetyHoldsUnderRandomFaults(long seed) {
         var simulation = new RandomGroup(new Random(seed));
         int event = 0;
         try {
-            for (; event < events; event++) simulation.runEvent();
+            for (; event < EVENTS; event++) simulation.runEvent();
             simulation.heal();
             assertEquals(simulation.appliedCountOfSlowestVoter(), simulation.appliedCount());
         } catch (RuntimeException | AssertionError e) {

@@ -6,16 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.quorate.engine.raft.confchange.ConfChangeTest;
 import io.quorate.engine.raft.quorum.QuorumTest;
 
-import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.List;
 
 /**
  * Replays transcripts and compares the output of each command. It runs those in {@code
@@ -33,50 +31,60 @@ class TranscriptTest {
         String run(Transcript.Command command);
     }
 
-    @TestFactory
-    Stream<DynamicTest> bundledTranscripts() {
+    @ParameterizedTest
+    @MethodSource("bundledFiles")
+    void bundledTranscripts(Path file) throws IOException {
         boolean rewrite = Boolean.getBoolean("quorate.raft.transcripts.rewrite");
-        return createTests(BUNDLED_DIRECTORY, () -> new TranscriptGroup()::run, rewrite);
+        replay(file, new TranscriptGroup()::run, rewrite);
     }
 
-    @TestFactory
-    Stream<DynamicTest> etcdTranscripts() {
-        return etcdTranscripts(".", () -> new TranscriptGroup()::run);
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("etcdRaftFiles")
+    void etcdTranscripts(Path file) throws IOException {
+        replay(file, new TranscriptGroup()::run, false);
     }
 
-    @TestFactory
-    Stream<DynamicTest> etcdQuorumTranscripts() {
-        return etcdTranscripts("../quorum/testdata", () -> QuorumTest::runCommand);
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("etcdQuorumFiles")
+    void etcdQuorumTranscripts(Path file) throws IOException {
+        replay(file, QuorumTest::runCommand, false);
     }
 
-    @TestFactory
-    Stream<DynamicTest> etcdConfChangeTranscripts() {
-        return etcdTranscripts("../confchange/testdata", () -> new ConfChangeTest.Fixture()::run);
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("etcdConfChangeFiles")
+    void etcdConfChangeTranscripts(Path file) throws IOException {
+        replay(file, new ConfChangeTest.Fixture()::run, false);
     }
 
-    private static Stream<DynamicTest> etcdTranscripts(
-            String relativePath, Supplier<Interpreter> interpreter) {
+    static List<Path> bundledFiles() throws IOException {
+        return transcriptsIn(BUNDLED_DIRECTORY);
+    }
+
+    static List<Path> etcdRaftFiles() throws IOException {
+        return etcdFiles(".");
+    }
+
+    static List<Path> etcdQuorumFiles() throws IOException {
+        return etcdFiles("../quorum/testdata");
+    }
+
+    static List<Path> etcdConfChangeFiles() throws IOException {
+        return etcdFiles("../confchange/testdata");
+    }
+
+    private static List<Path> etcdFiles(String relativePath) throws IOException {
         var directory = System.getProperty("quorate.raft.transcripts", "");
-        if (directory.isEmpty()) return Stream.empty();
+        if (directory.isEmpty()) return List.of();
         var path = Path.of(directory).resolve(relativePath);
-        return Files.isDirectory(path) ? createTests(path, interpreter, false) : Stream.empty();
+        return Files.isDirectory(path) ? transcriptsIn(path) : List.of();
     }
 
-    private static Stream<DynamicTest> createTests(
-            Path directory, Supplier<Interpreter> interpreter, boolean rewrite) {
+    private static List<Path> transcriptsIn(Path directory) throws IOException {
         try (var paths = Files.list(directory)) {
             var files = paths.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
             assertFalse(files.isEmpty(), "no transcripts in " + directory);
-            return files.stream().map(file -> createTest(file, interpreter, rewrite));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            return files;
         }
-    }
-
-    private static DynamicTest createTest(
-            Path file, Supplier<Interpreter> interpreter, boolean rewrite) {
-        return DynamicTest.dynamicTest(
-                file.getFileName().toString(), () -> replay(file, interpreter.get(), rewrite));
     }
 
     private static void replay(Path file, Interpreter interpreter, boolean rewrite)

@@ -50,7 +50,6 @@ import io.quorate.spi.storage.ReadView;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
@@ -85,7 +84,7 @@ import java.util.function.BooleanSupplier;
  * <p>{@code -Dquorate.auth.seconds} extends the run. {@code -Dquorate.auth.seed} replays the order
  * of the changes, but not their timing.
  */
-@Timeout(3600)
+@Tag("ci")
 class AuthUnderLoadIT {
     private static final int DURATION_SECONDS = Integer.getInteger("quorate.auth.seconds", 6);
     private static final int CLIENT_COUNT = 8;

@@ -132,9 +132,15 @@ public abstract class ClusterTestBase {
         void run();
     }
 
+    /** Asserts that a call is rejected, retrying while the cluster is unavailable. */
     static void assertRejected(String expectedMessage, Status.Code expectedCode, Action call) {
-        Status status = assertThrows(StatusRuntimeException.class, call::run).getStatus();
-        assertEquals(expectedMessage, status.getDescription());
+        Status status =
+                retryUnavailable(() -> {
+                    var failure = assertThrows(StatusRuntimeException.class, call::run);
+                    Status actual = failure.getStatus();
+                    if (!expectedMessage.equals(actual.getDescription())) throw failure;
+                    return actual;
+                });
         assertEquals(expectedCode, status.getCode());
     }
 

@@ -61,7 +61,13 @@ class ContinuousBackupIT extends ClusterTestBase {
         awaitBackup(server);
         put(server, "key", "last");
         long lastIndex = server.node().appliedIndex();
-        server.close();
+        // The default limit of the final upload is too short for a busy machine.
+        System.setProperty("quorate.backup.flush.seconds", "60");
+        try {
+            server.close();
+        } finally {
+            System.clearProperty("quorate.backup.flush.seconds");
+        }
         assertEquals(lastIndex, followLog(backups).index());
     }
 

@@ -227,8 +227,8 @@ final class FollowerServingIT extends ClusterTestBase {
                         "etcd_network_peer_received_bytes_total{From=\"%2$s\"} ",
                         "etcd_network_peer_round_trip_time_seconds_count{To=\"%2$s\"} ",
                         "etcd_network_active_peers{Local=\"%1$s\",Remote=\"%2$s\"} 1\n")) {
-            assertTrue(
-                    metrics.contains("\n" + sample.formatted(localId, peerId)), sample + metrics);
+            String expected = "\n" + sample.formatted(localId, peerId);
+            await(() -> httpGet(url, "/metrics").contains(expected));
         }
 
         servers.get(1).close();

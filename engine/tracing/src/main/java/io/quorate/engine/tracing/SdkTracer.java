@@ -46,7 +46,8 @@ final class SdkTracer implements Tracer {
 
     private static final long MAX_MEMORY_BYTES = 32 << 20;
     private static final int MAX_EVENTS = 8;
-    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration FLUSH_TIMEOUT =
+            Duration.ofSeconds(Long.getLong("quorate.tracing.flush.seconds", 2));
 
     // The first two are the scopes of etcd, so that queries written for it still match.
     private static final String CALL_SCOPE =

@@ -1,6 +1,7 @@
 package io.quorate.engine.tracing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.opentelemetry.sdk.common.CompletableResultCode;
@@ -10,6 +11,7 @@ import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,6 +54,30 @@ class ExportQueueTest {
         else lastExport.fail();
         assertTrue(shutdown.join(1, TimeUnit.MINUTES).isDone());
         assertEquals(expected, queue.unexportedSpans());
+    }
+
+    @Test
+    void shutdownCompletesAfterTheQueuedSpansAreExported() throws InterruptedException {
+        var metrics = new MetricRegistry();
+        Counter exported = metrics.counter("exported_total", "");
+        var queue =
+                new ExportQueue(
+                        new Exporter(),
+                        CAPACITY_BYTES,
+                        exported,
+                        metrics.counter("dropped_total", ""));
+        var provider = SdkTracerProvider.builder().addSpanProcessor(queue).build();
+        provider.get("test").spanBuilder("in flight").startSpan().end();
+        CompletableResultCode firstExport = exports.take();
+        provider.get("test").spanBuilder("queued").startSpan().end();
+
+        CompletableResultCode shutdown = provider.shutdown();
+        firstExport.succeed();
+        CompletableResultCode lastExport = exports.take();
+        assertFalse(shutdown.isDone());
+        lastExport.succeed();
+        assertTrue(shutdown.join(1, TimeUnit.MINUTES).isSuccess());
+        assertEquals(2, exported.value());
     }
 
     private final class Exporter implements SpanExporter {

@@ -22,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,7 @@ class TopicNetworkTest {
 
     private Socket connect() throws IOException {
         Socket socket = new TopicSocket(client);
-        socket.connect(InetSocketAddress.createUnresolved("10.9.9.9", 2380), 10_000);
+        socket.connect(InetSocketAddress.createUnresolved("10.9.9.9", 2380), 50_000);
         return socket;
     }
 
@@ -134,8 +135,14 @@ class TopicNetworkTest {
         Set<String> socketInodes = new TreeSet<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
             for (Path file : files.toList()) {
-                if (!Files.isSymbolicLink(file)) continue;
-                socketInodes.add(Files.readSymbolicLink(file).toString().replaceAll("\\D", ""));
+                try {
+                    String target = Files.readSymbolicLink(file).toString();
+                    if (target.startsWith("socket:")) {
+                        socketInodes.add(target.replaceAll("\\D", ""));
+                    }
+                } catch (NoSuchFileException e) {
+                    // The descriptor was closed after the listing.
+                }
             }
         }
         Set<String> listeningSockets = new TreeSet<>();

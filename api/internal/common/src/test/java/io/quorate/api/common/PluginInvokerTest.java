@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 
 @Timeout(60)
@@ -75,7 +76,8 @@ class PluginInvokerTest {
                         return "late";
                     };
             assertEquals(Reason.TIMED_OUT, failure(invoker.invoke("op", hang)).reason());
-            interrupted.await();
+            // A call that times out before its thread starts never runs, and is repeated.
+            while (!interrupted.await(1, TimeUnit.SECONDS)) failure(invoker.invoke("op", hang));
             assertEquals(Reason.OVERLOADED, failure(invoker.invoke("op", () -> "ok")).reason());
 
             gate.release();

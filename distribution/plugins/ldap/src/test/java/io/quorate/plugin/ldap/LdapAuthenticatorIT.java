@@ -14,6 +14,7 @@ import io.quorate.spi.authentication.tck.AuthenticatorContract;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Runs the TCK and the plugin's own tests against OpenLDAP. */
+@Tag("ci")
 class LdapAuthenticatorIT extends AuthenticatorContract {
     private static final Decision ALICE = accept("alice", "app");
 

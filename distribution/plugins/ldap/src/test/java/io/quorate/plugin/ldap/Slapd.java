@@ -2,7 +2,6 @@ package io.quorate.plugin.ldap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -32,7 +31,7 @@ public final class Slapd implements AutoCloseable {
     public static final String SPECIAL_USER = "o(d)d*,$1\\{user}";
 
     private static final String SPECIAL_RDN = "uid=o(d)d*\\,$1\\\\{user}";
-    private static final Path SLAPD = Path.of("/usr/sbin/slapd");
+    private static final Path SLAPD = Path.of(System.getenv("HOME"), ".cache/quorate/system/slapd");
 
     private final Path directory;
     private final int port = freePort();
@@ -41,10 +40,7 @@ public final class Slapd implements AutoCloseable {
 
     /** Starts a server whose certificate is valid for a host name or an IPv4 address. */
     public Slapd(Path directory, String hostName) throws IOException {
-        String missing =
-                "slapd not found; install it with distribution/testing/e2e/src/test/sh/slapd.sh";
-        if (System.getenv("CI") == null) assumeTrue(Files.isExecutable(SLAPD), missing);
-        assertTrue(Files.isExecutable(SLAPD), missing);
+        assertTrue(Files.isExecutable(SLAPD), SLAPD + " not found; run .ci/install-tools");
         this.directory = Files.createDirectories(directory);
         run(
                 "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
@@ -78,7 +74,7 @@ public final class Slapd implements AutoCloseable {
                 """
                         .formatted(directory, SUFFIX, Files.createTempDirectory(directory, "db")));
         Files.writeString(directory.resolve("data.ldif"), entries(aliceIsDeveloper));
-        run("/usr/sbin/slapadd -q -f slapd.conf -l data.ldif");
+        run(SLAPD.resolveSibling("slapadd") + " -q -f slapd.conf -l data.ldif");
         String urls = "ldap://127.0.0.1:%d ldaps://127.0.0.1:%d".formatted(port, tlsPort);
         process =
                 new ProcessBuilder(SLAPD.toString(), "-d", "none", "-f", "slapd.conf", "-h", urls)

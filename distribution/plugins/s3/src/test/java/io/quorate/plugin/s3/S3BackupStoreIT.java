@@ -11,6 +11,7 @@ import io.quorate.spi.backup.tck.BackupStoreContract;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Runs the TCK against SeaweedFS, over HTTPS. */
+@Tag("ci")
 class S3BackupStoreIT extends BackupStoreContract {
     private static final byte[] CONTENT = {1, 2, 3};
     private static final AtomicInteger LOCATIONS = new AtomicInteger();

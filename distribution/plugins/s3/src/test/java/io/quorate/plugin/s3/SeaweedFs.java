@@ -2,7 +2,6 @@ package io.quorate.plugin.s3;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -40,15 +39,10 @@ public final class SeaweedFs implements AutoCloseable {
         this.process = process;
     }
 
-    /** Starts a server. Skips the test if SeaweedFS is not installed, unless {@code CI} is set. */
+    /** Starts the server that {@code .ci/install-tools} installs. */
     public static SeaweedFs start(Path directory) throws IOException {
-        String installed =
-                System.getProperty("user.home") + "/.cache/quorate/seaweedfs-4.18/bin/weed";
-        Path weed = Path.of(System.getenv().getOrDefault("WEED", installed));
-        String missing =
-                "SeaweedFS not found; install it with distribution/testing/e2e/src/test/sh/seaweedfs.sh";
-        if (System.getenv("CI") == null) assumeTrue(Files.isExecutable(weed), missing);
-        assertTrue(Files.isExecutable(weed), missing);
+        Path weed = Path.of(System.getenv("HOME"), ".cache/quorate/seaweedfs-4.18/bin/weed");
+        assertTrue(Files.isExecutable(weed), weed + " not found; run .ci/install-tools");
 
         Files.createDirectories(directory.resolve("data"));
         Files.writeString(directory.resolve("credentials"), credentials(SECRET_KEY));

@@ -24,6 +24,9 @@ import java.util.Map;
  * responses. The end-to-end tests compare this tool with etcd's etcdctl.
  */
 final class EtcdctlV2Test {
+    /** For commands with several requests: only the first has a long timeout by default. */
+    private static final String LONG_TIMEOUTS = "--timeout 1m --total-timeout 1m ";
+
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
@@ -105,7 +108,7 @@ final class EtcdctlV2Test {
                 var seedMember =
                         new FakeMember(
                                 request -> okResponse(membersJson(advertisedMember.url())))) {
-            assertEquals(0, run(seedMember.url(), "get /a"), this::err);
+            assertEquals(0, run(seedMember.url(), LONG_TIMEOUTS + "get /a"), this::err);
             assertEquals("1\n", out());
             assertEquals(List.of("GET /v2/members"), seedMember.requests());
             assertEquals(
@@ -135,7 +138,8 @@ final class EtcdctlV2Test {
                         request.startsWith("POST")
                                 ? okResponse(addedMemberJson).replace("200 OK", "201 Created")
                                 : listResponse)) {
-            assertEquals(0, run(member.url(), "--no-sync member add new http://n:1"), this::err);
+            String line = LONG_TIMEOUTS + "--no-sync member add new http://n:1";
+            assertEquals(0, run(member.url(), line), this::err);
             assertEquals(
                     """
                     Added member named new with ID b to cluster
@@ -163,7 +167,7 @@ final class EtcdctlV2Test {
             assertEquals(4, run(endpoints, "--no-sync mk --in-order /q job"));
             assertEquals("Error:  EOF\n", err());
             assertEquals(1, firstMember.requests().size() + secondMember.requests().size());
-            assertEquals(4, run(endpoints, "--no-sync get /q"));
+            assertEquals(4, run(endpoints, LONG_TIMEOUTS + "--no-sync get /q"));
             assertEquals(3, firstMember.requests().size() + secondMember.requests().size());
             assertTrue(err().contains("; error #1: EOF\n"), err());
         }

@@ -194,6 +194,7 @@ class ModulesIT {
      * must not invalidate the cache.
      */
     @Test
+    @Tag("ci")
     void aotCacheIsReusedHoweverJavaIsLocated() throws Exception {
         List<String> etcdctl = List.of(Binaries.home().resolve("bin/etcdctl").toString());
         Path cache = Binaries.home().resolve("lib/etcdctl.aot");

@@ -29,9 +29,6 @@ import java.util.stream.Collectors;
 final class BackedUpCluster {
     static final String ROOT_PASSWORD = "password";
 
-    /** Shorter than the servers' timeout for a request that was sent to a killed leader. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
     private static final Map<String, List<String>> BACKEND_FLAGS =
             Map.of(
                     "m1", List.of("--storage-log=file", "--storage-state=file"),
@@ -118,7 +115,7 @@ final class BackedUpCluster {
     }
 
     /** Connects to these members as root. */
-    Client connect(List<Member> targets) {
+    Client connect(List<Member> targets, Duration timeout) {
         var tls =
                 ClientTlsConfig.forMutualTls(
                         Path.of(certificates.ca()),
@@ -127,7 +124,7 @@ final class BackedUpCluster {
         return Client.connect(
                 ClientConfig.of(targets.stream().map(Member::endpoint).toArray(String[]::new))
                         .withTls(tls)
-                        .withTimeouts(TIMEOUT, TIMEOUT));
+                        .withTimeouts(timeout, timeout));
     }
 
     /** Sends an HTTP request as root. The exit code is 0 only for a successful response. */

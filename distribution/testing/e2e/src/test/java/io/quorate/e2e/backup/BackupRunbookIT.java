@@ -41,8 +41,8 @@ import java.util.stream.Collectors;
  * docs/operations/disaster-recovery.md} on three machines with mutual TLS, authentication and a
  * shared backup directory. The procedures follow each other on one cluster, to save time.
  */
-@Tag("slow")
 @Timeout(900)
+@Tag("ci")
 final class BackupRunbookIT {
     private static final String BACKUP = "backup-and-restore.md";
     private static final String RECOVERY = "disaster-recovery.md";

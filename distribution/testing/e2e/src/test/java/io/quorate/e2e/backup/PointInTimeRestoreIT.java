@@ -40,8 +40,8 @@ import java.util.regex.Pattern;
  * Backs up an encrypted cluster to S3 through leader kills and an outage of the store, destroys it,
  * and compares restores with what its clients read.
  */
-@Tag("slow")
 @Timeout(900)
+@Tag("ci")
 final class PointInTimeRestoreIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final long SEED = Long.getLong("seed", System.nanoTime());
@@ -50,6 +50,10 @@ final class PointInTimeRestoreIT {
     /** Exceeds the number of entries after which the members compact their logs. */
     private static final int REVISIONS_PER_PHASE = Integer.getInteger("backup.revisions", 300);
 
+    /** Shorter than the servers' timeout for a request that was sent to a killed leader. */
+    private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String BUCKET = "backups";
     private static final String URL = "s3://" + BUCKET + "/production";
     private static final String NEW_HISTORY = "started a new backup history";
@@ -137,7 +141,7 @@ final class PointInTimeRestoreIT {
     /** Returns the revisions that clients have read and that the cluster reported as backed up. */
     private List<Long> runLoadWithFaultsAndDestroyCluster() throws IOException {
         cluster.awaitBackedUp(1);
-        try (Client client = cluster.connect(cluster.members());
+        try (Client client = cluster.connect(cluster.members(), LOAD_TIMEOUT);
                 var running = new BackupLoad(client, cluster::setV2Key, SEED)) {
             load = running;
             load.awaitProgress(REVISIONS_PER_PHASE);
@@ -238,7 +242,7 @@ final class PointInTimeRestoreIT {
         return Client.connect(
                 ClientConfig.of(member.endpoint())
                         .withCredentials("root", BackedUpCluster.ROOT_PASSWORD)
-                        .withTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(60)));
+                        .withTimeouts(TIMEOUT, TIMEOUT));
     }
 
     /** Restores each member separately, and starts it with the flags that it had before. */
@@ -251,7 +255,7 @@ final class PointInTimeRestoreIT {
         cluster.restart();
         cluster.awaitSameHash();
         for (Member member : cluster.members()) {
-            try (Client client = cluster.connect(List.of(member))) {
+            try (Client client = cluster.connect(List.of(member), TIMEOUT)) {
                 long step = load.assertRestored(client, revision);
                 assertV2Keys(step, cluster.curl(member, "/v2/keys").stdout());
             }
@@ -260,7 +264,7 @@ final class PointInTimeRestoreIT {
 
     /** Returns the final content of the cluster. */
     private RangeResponse writeToRestoredClusterAndDestroyIt() {
-        try (Client client = cluster.connect(cluster.members())) {
+        try (Client client = cluster.connect(cluster.members(), TIMEOUT)) {
             for (int i = 0; i < 10; i++) client.kv().put("diverged/" + i, BackupLoad.SECRET);
             RangeResponse content = BackupLoad.readAll(client);
             cluster.awaitBackedUp(content.getHeader().getRevision());

@@ -12,7 +12,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.util.ArrayList;
@@ -24,7 +23,7 @@ import java.util.Map;
  * property.
  */
 @Tag("CT-12")
-@Timeout(300)
+@Tag("ci")
 final class DiscoverySrvIT {
     @RegisterExtension final Members members = Members.perTest();
 
@@ -104,6 +103,6 @@ final class DiscoverySrvIT {
         command.addAll(List.of(flags));
         command.addAll(List.of(args));
         String property = "-Djava.naming.provider.url=dns://127.0.0.1:" + dns.port();
-        return Exec.run(command, Map.of("QUORATE_JAVA_OPTS", property), "");
+        return Exec.runEtcdctl(command, Map.of("QUORATE_JAVA_OPTS", property), "");
     }
 }

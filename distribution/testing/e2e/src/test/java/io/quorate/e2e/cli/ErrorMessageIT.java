@@ -15,7 +15,6 @@ import io.quorate.e2e.framework.Exec;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,7 +26,7 @@ import java.util.Map;
  * Compares how etcd's and Quorate's etcdctl print server errors, including those of other releases.
  * A fake server returns each error.
  */
-@Timeout(300)
+@Tag("ci")
 final class ErrorMessageIT {
     /**
      * Errors that the Go client recognizes, errors that etcd sends but the client does not
@@ -81,7 +80,7 @@ final class ErrorMessageIT {
     private static String put(Path etcdctlBinary, String endpoint, Status error) {
         String index = Integer.toString(ERRORS.indexOf(error));
         Exec.Result result =
-                Exec.run(
+                Exec.runEtcdctl(
                         List.of(etcdctlBinary.toString(), endpoint, "put", index, "x"),
                         Map.of(),
                         "");

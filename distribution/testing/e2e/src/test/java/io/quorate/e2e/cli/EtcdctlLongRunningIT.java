@@ -13,7 +13,6 @@ import io.quorate.e2e.framework.Processes;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.BufferedReader;
@@ -33,8 +32,7 @@ import java.util.regex.Pattern;
  * or need several members, much data or a minute. etcdctl 3.7 and Quorate's etcdctl each run
  * against their own Quorate server and must print the same.
  */
-@Timeout(600)
-@Tag("slow")
+@Tag("ci")
 final class EtcdctlLongRunningIT {
     private static final long TIMEOUT_SECONDS = 60;
 

@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  * <p>{@code -Dsession=NAME,NAME} runs only those sessions. The {@code help} session, which covers
  * the help of every command, runs only when selected that way.
  */
-@Tag("slow")
+@Tag("ci")
 final class EtcdctlSessionIT {
     private static final List<String> SESSIONS =
             List.of(

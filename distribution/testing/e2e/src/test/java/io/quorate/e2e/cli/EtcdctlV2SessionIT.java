@@ -32,6 +32,7 @@ import java.util.Map;
  * against its own etcd 3.4. Exit codes and output must be identical.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("ci")
 final class EtcdctlV2SessionIT {
     /** Both servers advertise this URL so that they derive the same IDs. It is never dialed. */
     private static final String PEER_URL = "http://127.0.0.1:2380";
@@ -61,7 +62,8 @@ final class EtcdctlV2SessionIT {
                         .replaceAll(":.*\\R", "");
         for (SessionScript.Command command : SessionScript.read(name).commands()) {
             String line = command.text().replace("{id}", memberId).replace("{peer}", PEER_URL);
-            List<String> args = SessionScript.splitArguments(line);
+            List<String> args =
+                    SessionScript.splitArguments("--timeout=60s --total-timeout=60s " + line);
             assertEquals(
                     runEtcdctl(referenceBinary, referenceEndpoint, args, command.stdin()),
                     runEtcdctl(Binaries.quorateEtcdctl(), testedEndpoint, args, command.stdin()),

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
  * Runs {@code etcdctl watch} from history and then live, with etcdctl 3.4, 3.7 and Quorate's,
  * against Quorate and etcd. The output must be identical except for the Raft term.
  */
+@Tag("ci")
 final class EtcdctlWatchIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
     private static final long TIMEOUT_SECONDS = 60;
@@ -118,6 +119,7 @@ final class EtcdctlWatchIT {
         writeRound(client, historyRound);
         List<String> command = new ArrayList<>();
         command.addAll(List.of(etcdctl.toString(), "--endpoints=" + member.endpoint()));
+        command.add("--dial-timeout=60s");
         if (!format.equals("simple")) command.add("--write-out=" + format);
         command.addAll(args);
         ProcessBuilder builder = new ProcessBuilder(command);

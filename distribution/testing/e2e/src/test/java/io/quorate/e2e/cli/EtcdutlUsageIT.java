@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Tests commands that {@code etcdutl} does not have. */
+@Tag("ci")
 final class EtcdutlUsageIT {
     /** etcd's documentation lists these commands, but its binary does not implement them. */
     @ParameterizedTest

@@ -13,7 +13,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,8 +33,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Compares Unix domain sockets, separate HTTP ports and port reuse with etcd. */
-@Timeout(300)
-@Tag("slow")
+@Tag("ci")
 final class ListenAddressIT {
     @RegisterExtension final Members members = Members.perTest();
 

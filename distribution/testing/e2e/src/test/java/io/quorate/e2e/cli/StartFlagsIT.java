@@ -17,7 +17,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +29,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Compares flags that take effect at start-up with etcd. */
-@Timeout(300)
+@Tag("ci")
 final class StartFlagsIT {
     private static final String DEFRAGMENTED_MESSAGE = "finished defragmenting directory";
     private static final String SKIPPED_MESSAGE = "Skipping defragmentation";

@@ -3,7 +3,6 @@ package io.quorate.e2e.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 
@@ -20,7 +19,6 @@ import io.quorate.e2e.v2.V2Request;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.BufferedReader;
@@ -31,8 +29,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Tests what a member reads and loads at start-up. */
+@Tag("ci")
 final class StartupIT {
-    private static final String PYTHON = "/usr/bin/python3";
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     @RegisterExtension final Members members = Members.perTest();
@@ -92,9 +90,7 @@ final class StartupIT {
     @Test
     @Tag("PK-11")
     @Tag("SD-65")
-    @Timeout(300)
     void systemdIsNotifiedOnlyAfterJoiningTheCluster() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of(PYTHON)), PYTHON + " is not installed");
         Path socket = members.newDirectory("systemd").resolve("notify");
         // Java has no Unix datagram sockets.
         String script =
@@ -105,7 +101,7 @@ final class StartupIT {
                 print("bound", flush=True)
                 print(s.recv(100).decode(), flush=True)
                 """;
-        Process receiver = new ProcessBuilder(PYTHON, "-c", script, socket.toString()).start();
+        Process receiver = new ProcessBuilder("python3", "-c", script, socket.toString()).start();
         try (BufferedReader notifications = receiver.inputReader()) {
             assertEquals("bound", notifications.readLine());
             Cluster cluster =

@@ -18,7 +18,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,7 +34,7 @@ import java.util.Map;
  * Tests that the Java client and etcdctl report the cause of a failed connection, whether the
  * server is etcd or Quorate.
  */
-@Timeout(300)
+@Tag("ci")
 final class ConnectionErrorsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Compares jetcd's user, role and authenticated requests on Quorate and etcd. */
+@Tag("ci")
 final class JetcdAuthIT {
     private static final ByteSequence ROOT = bytes("root");
     private static final ByteSequence ANN = bytes("ann");

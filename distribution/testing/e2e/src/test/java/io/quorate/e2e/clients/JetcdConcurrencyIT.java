@@ -25,6 +25,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Compares jetcd's locks and elections on Quorate and etcd. */
+@Tag("ci")
 public final class JetcdConcurrencyIT {
     private static final ByteSequence NAME = bytes("n");
 

@@ -40,6 +40,7 @@ import java.util.function.Function;
  * Sends KV and Txn requests with every jetcd option to Quorate and etcd, and compares all response
  * fields except the cluster ID, member ID and Raft term.
  */
+@Tag("ci")
 public final class JetcdKvIT {
     private static final ByteSequence A = bytes("a");
     private static final ByteSequence B = bytes("b");

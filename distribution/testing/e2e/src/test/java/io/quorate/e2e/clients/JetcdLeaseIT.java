@@ -26,7 +26,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** Compares jetcd's lease operations on Quorate and etcd. */
-@Tag("slow")
+@Tag("ci")
 public final class JetcdLeaseIT {
     private static final ByteSequence A = bytes("a");
     private static final ByteSequence B = bytes("b");

@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** Compares jetcd's maintenance and membership operations on Quorate and etcd. */
+@Tag("ci")
 final class JetcdMaintenanceIT {
     private static final ByteSequence A = bytes("a");
     private static final int HASH_BYTES = 32;

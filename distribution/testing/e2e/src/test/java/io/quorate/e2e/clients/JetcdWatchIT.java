@@ -26,6 +26,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Compares jetcd's watches and their options on Quorate and etcd. */
+@Tag("ci")
 public final class JetcdWatchIT {
     private static final String END_MARKER = "end";
 

@@ -12,6 +12,7 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -37,6 +38,7 @@ import java.util.stream.IntStream;
  * Run it with {@code src/test/sh/kubernetes.sh}.
  */
 @EnabledIfSystemProperty(named = "kube.apiserver", matches = ".+")
+@Tag("nightly")
 final class KubeApiServerIT {
     private static final int WRITERS = 8;
     private static final int WRITES = Integer.getInteger("kube.writes", 40_000);

@@ -11,7 +11,6 @@ import io.quorate.e2e.framework.ProxyProcess;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Path;
@@ -20,9 +19,9 @@ import java.util.Map;
 
 /**
  * Runs kube-apiserver's storage packages against etcd, Quorate, and Quorate behind its gRPC proxy,
- * and compares the results. Skipped unless the test program has been built.
+ * and compares the results.
  */
-@Timeout(300)
+@Tag("ci")
 final class KubernetesStorageIT {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -7,7 +7,6 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,9 +20,9 @@ import java.util.Map;
 
 /**
  * Runs the npm package {@code etcd3} (KV, transactions, watches, leases, locks, elections and
- * maintenance) against Quorate and etcd, and compares the output. Skipped without Node.js and npm,
- * or if npm cannot install the package.
+ * maintenance) against Quorate and etcd, and compares the output.
  */
+@Tag("ci")
 final class NodeClientIT {
     private static final Path SCRIPT_DIRECTORY = Path.of("src", "test", "node").toAbsolutePath();
 
@@ -49,8 +48,6 @@ final class NodeClientIT {
 
     /** Installs the script and its dependencies, and returns their directory. */
     private static Path installClient() {
-        assumeToolInstalled("node");
-        assumeToolInstalled("npm");
         Path directory = Path.of("target", "node").toAbsolutePath();
         try {
             Files.createDirectories(directory);
@@ -77,20 +74,8 @@ final class NodeClientIT {
                                 "--ignore-scripts"),
                         Map.of(),
                         "");
-        Assumptions.assumeTrue(
-                installResult.exitCode() == 0,
-                () -> "npm cannot install etcd3: " + installResult.stderr());
+        assertEquals(0, installResult.exitCode(), installResult::stderr);
         return directory;
-    }
-
-    private static void assumeToolInstalled(String name) {
-        boolean found;
-        try {
-            found = Exec.run(List.of(name, "--version"), Map.of(), "").exitCode() == 0;
-        } catch (UncheckedIOException e) {
-            found = false;
-        }
-        Assumptions.assumeTrue(found, name + " is not on the PATH; install Node.js with npm");
     }
 
     private static String runSession(Path directory, Member member) {

@@ -12,6 +12,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.RawHttpConnection;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Tests administrative commands in cases that the comparisons with etcd do not cover. */
+@Tag("ci")
 final class AdministrationIT {
     @RegisterExtension final Members members = Members.perTest();
 
@@ -67,8 +69,8 @@ final class AdministrationIT {
     private static String etcdctl(Member member, String... args) {
         List<String> command = new ArrayList<>(List.of(args));
         command.addFirst(Binaries.quorateEtcdctl().toString());
-        command.addAll(List.of("--endpoints=" + member.endpoint(), "--command-timeout=60s"));
-        Exec.Result result = Exec.run(command, Map.of(), "");
+        command.add("--endpoints=" + member.endpoint());
+        Exec.Result result = Exec.runEtcdctl(command, Map.of(), "");
         assertEquals(0, result.exitCode(), result::stderr);
         return result.stdout().strip();
     }

@@ -19,7 +19,6 @@ import io.quorate.engine.checker.WatchValidator.Change;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,8 +35,7 @@ import java.util.regex.Pattern;
  * Tests multi-process clusters with etcd's own etcdctl, following the procedures in etcd's
  * documentation.
  */
-@Timeout(600)
-@Tag("slow")
+@Tag("ci")
 final class ClusterIT {
     private static final String LAST_KEY = "z/end";
 
@@ -301,7 +299,7 @@ final class ClusterIT {
     void secondConcurrentMembershipChangeTimesOut(String server) {
         // Pausing the followers keeps the first change from being committed.
         Cluster cluster =
-                startCluster(server, "--strict-reconfig-check=false", "--election-timeout=4000");
+                startCluster(server, "--strict-reconfig-check=false", "--election-timeout=8000");
         Member leader = cluster.awaitLeader();
         List<Member> followers =
                 List.of("a", "b", "c").stream()
@@ -321,7 +319,7 @@ final class ClusterIT {
                                             "add",
                                             "d",
                                             url,
-                                            "--command-timeout=20s"),
+                                            "--command-timeout=30s"),
                             task -> Thread.ofVirtual().start(task)));
         }
         cluster.await(() ->

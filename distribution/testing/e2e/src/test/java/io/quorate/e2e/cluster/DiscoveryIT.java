@@ -11,7 +11,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -33,7 +32,7 @@ import java.util.regex.Pattern;
  * Tests that a Quorate member and an upstream etcd member compute the same cluster ID from the peer
  * URLs and the token, whether Quorate or etcd hosts the discovery service.
  */
-@Timeout(300)
+@Tag("ci")
 final class DiscoveryIT {
     private static final String STARTING_MESSAGE = "starting local member";
     private static final Pattern CLUSTER_ID = Pattern.compile("\"cluster-id\":\"([0-9a-f]+)\"");
@@ -90,7 +89,7 @@ final class DiscoveryIT {
                             "put",
                             "/_etcd/registry/" + token + "/_config/size",
                             "1");
-            assertEquals("OK\n", Exec.run(setClusterSize, Map.of(), "").stdout());
+            assertEquals("OK\n", Exec.runEtcdctl(setClusterSize, Map.of(), "").stdout());
             members.create(
                             token,
                             Binaries.quorate(),
@@ -114,7 +113,7 @@ final class DiscoveryIT {
                         "put",
                         "/_etcd/registry/test-token/_config/size",
                         "2");
-        assertEquals("OK\n", Exec.run(setClusterSize, Map.of(), "").stdout());
+        assertEquals("OK\n", Exec.runEtcdctl(setClusterSize, Map.of(), "").stdout());
         assertSameClusterId(
                 members.create("etcd", Binaries.etcd37()),
                 "--discovery-token=test-token",

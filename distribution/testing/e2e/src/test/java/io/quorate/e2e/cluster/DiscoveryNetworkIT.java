@@ -13,7 +13,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,8 +27,7 @@ import java.util.List;
  * Tests each discovery method with members in separate network namespaces, using the addresses and
  * ports of etcd's clustering guide.
  */
-@Timeout(400)
-@Tag("slow")
+@Tag("ci")
 final class DiscoveryNetworkIT {
     private static final String SERVICE_URL = "http://10.0.1.2:2379";
     private static final String READY_MESSAGE = "ready to serve client requests";

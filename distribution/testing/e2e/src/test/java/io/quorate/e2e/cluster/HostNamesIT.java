@@ -10,8 +10,8 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Tests host names and DNS changes that Go handles and the JDK, by default, does not. */
-@Timeout(300)
+@Tag("ci")
 final class HostNamesIT {
     @RegisterExtension static final Members CLASS_MEMBERS = Members.perClass();
     @RegisterExtension final Members members = Members.perTest();

@@ -38,6 +38,7 @@ final class NamespaceNetwork implements AutoCloseable {
         Path resolvConf =
                 Files.writeString(
                         directory.resolve("resolv.conf"), "nameserver " + NAME_SERVER + "\n");
+        assertEquals(0, Exec.run(shellCommand("ip -V"), Map.of(), "").exitCode(), "ip not found");
         String setUpCommands =
                 "ip link add name switch up type bridge; mount --bind "
                         + resolvConf
@@ -48,9 +49,7 @@ final class NamespaceNetwork implements AutoCloseable {
                                 UNSHARE + " sh -ec '" + setUpCommands + "; ip link add type veth'"),
                         Map.of(),
                         "");
-        assumeTrue(
-                probe.exitCode() == 0,
-                "network namespaces or iproute2 are unavailable: " + probe.stderr());
+        assumeTrue(probe.exitCode() == 0, "network namespaces are unavailable: " + probe.stderr());
         bridgeHost = new Host(start(UNSHARE + HOLD_NAMESPACES).pid());
         bridgeHost.run(setUpCommands);
     }

@@ -66,6 +66,14 @@ final class ProductionCluster implements AutoCloseable {
         return certificates;
     }
 
+    /** Returns the {@code --auth-token} flag for {@code simple} or {@code jwt} tokens. */
+    static String tokenFlag(String type, Certificates certificates) {
+        return type.equals("simple")
+                ? "--auth-token=simple"
+                : "--auth-token=jwt,sign-method=ES256,ttl=1h,pub-key=%s,priv-key=%s"
+                        .formatted(certificates.certificate("member"), certificates.key("member"));
+    }
+
     /**
      * Starts the members and enables auth.
      *

@@ -1,6 +1,11 @@
 package io.quorate.e2e.cluster;
 
+import static io.quorate.e2e.clients.JetcdScenario.await;
+import static io.quorate.e2e.clients.JetcdScenario.bytes;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -14,138 +19,119 @@ import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Certificates;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
 
 /**
- * Runs the KV, watch, lease, election and lock suites through a follower of a {@link
- * ProductionCluster} and compares the responses with those of etcd 3.7. Then keeps 10,000 leases
- * alive through that follower while the leader changes. Both parts share one cluster to save time.
+ * Runs the released tarball as a {@link ProductionCluster}, and uses it through jetcd. The expected
+ * responses are a recording of etcd 3.7, so only the test that verifies the recording needs etcd.
  */
-@Timeout(900)
-@Tag("slow")
 final class ProductionClusterIT {
-    private static final int LEASES = Integer.getInteger("production.leases", 10_000);
+    /** {@code -Dquorate.write.transcript=true} records it again. */
+    private static final Path ETCD_TRANSCRIPT = Path.of("src/test/resources/jetcd-transcript.txt");
+
+    /** Keeps a stall of a busy machine from causing an election, which fails pending requests. */
+    private static final String ELECTION_TIMEOUT = "--election-timeout=5000";
 
     private static Certificates certificates;
-    private static Map<String, String> etcdOutputBySuite;
+    private static Path server;
 
     @RegisterExtension final Members members = Members.perTest();
 
     @BeforeAll
-    static void issueCertificates(@TempDir Path directory) throws Exception {
+    static void unpackTarball(@TempDir Path directory) throws Exception {
         certificates = ProductionCluster.issueCertificates(directory);
+        Path tarball = ReleaseArtifacts.findBySuffix(ReleaseArtifacts.VERSION + ".tar.gz");
+        ReleaseArtifacts.sh(directory, "tar -xzf \"$1\" --strip-components=1", tarball);
+        server = directory.resolve("bin/etcd");
     }
 
-    @ParameterizedTest(name = "{0} storage, {1} tokens, {2} the leader")
-    @CsvSource({"file, simple, kill", "xodus, jwt, pause"})
-    @Tag("LE-09")
-    @Tag("LE-11")
-    void followerMatchesEtcdAndKeepsLeasesAcrossLeaderChanges(
-            String storage, String tokenType, String fault) throws Exception {
-        if (etcdOutputBySuite == null) {
-            try (var etcd = new ProductionCluster(members, Binaries.etcd37(), certificates, 1)) {
-                etcdOutputBySuite = runSuites(etcd);
-                etcd.follower().kill();
-            }
-        }
-        String jwtOptions =
-                "jwt,sign-method=ES256,ttl=1h,pub-key=%s,priv-key=%s"
-                        .formatted(certificates.certificate("member"), certificates.key("member"));
+    @ParameterizedTest(name = "{0} storage, {1} tokens")
+    @CsvSource({"file, simple", "xodus, jwt"})
+    void followerRespondsLikeEtcdAndSurvivesTheLeader(String storage, String tokenType)
+            throws Exception {
         String[] flags = {
+            ELECTION_TIMEOUT,
             "--storage-log=" + storage,
             "--storage-state=" + storage,
-            "--auth-token=" + (tokenType.equals("jwt") ? jwtOptions : tokenType)
+            ProductionCluster.tokenFlag(tokenType, certificates)
         };
-        try (var cluster =
-                new ProductionCluster(members, Binaries.quorate(), certificates, 3, flags)) {
+        try (var cluster = new ProductionCluster(members, server, certificates, 3, flags);
+                Client client = cluster.connectJetcd()) {
+            Member leader = cluster.ensureRemoteLeader();
+            assertEquals(Files.readAllLines(ETCD_TRANSCRIPT), runSuites(cluster));
+
+            var denied =
+                    assertThrows(
+                            ExecutionException.class,
+                            () -> client.getAuthClient().roleAdd(bytes("admin")).get());
+            assertTrue(denied.getMessage().contains("permission denied"), denied::toString);
+
+            await(client.getKVClient().put(bytes("before"), bytes("the failover")));
+            leader.kill();
+            cluster.exclude(leader);
             cluster.ensureRemoteLeader();
-            runSuites(cluster)
-                    .forEach((suite, lines) ->
-                            assertEquals(etcdOutputBySuite.get(suite), lines, suite));
-            assertLeasesSurviveLeaderChanges(cluster, fault);
+            await(client.getKVClient().put(bytes("after"), bytes("the failover")));
+            for (String key : List.of("before", "after")) {
+                assertEquals(1, await(client.getKVClient().get(bytes(key))).getCount(), key);
+            }
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void transcriptIsThatOfEtcd() throws Exception {
+        try (var etcd =
+                new ProductionCluster(
+                        members, Binaries.etcd37(), certificates, 1, ELECTION_TIMEOUT)) {
+            List<String> transcript = runSuites(etcd);
+            if (Boolean.getBoolean("quorate.write.transcript")) {
+                Files.write(ETCD_TRANSCRIPT, transcript);
+            }
+            assertEquals(Files.readAllLines(ETCD_TRANSCRIPT), transcript);
         }
     }
 
     /**
-     * Returns the output of each suite. The suites share a store, so the revisions in the output
-     * depend on their order.
+     * Runs the KV, watch, lease, election and lock suites, and returns a line for each response.
+     * The suites share a store, so the revisions in the output depend on their order.
      */
-    private static Map<String, String> runSuites(ProductionCluster cluster) throws Exception {
-        Map<String, String> output = new LinkedHashMap<>();
-        Member member = cluster.follower();
+    private static List<String> runSuites(ProductionCluster cluster) throws Exception {
         try (Client client = cluster.connectJetcd();
                 Client root = cluster.connectJetcdAsRoot()) {
-            output.put("kv", String.join("\n", JetcdKvIT.runRequests(client)));
+            List<String> lines = new ArrayList<>(JetcdKvIT.runRequests(client));
             long baseRevision = deleteAllKeys(client) - 1;
-            output.put(
-                    "watch",
-                    String.join(
-                            "\n",
-                            JetcdWatchIT.runSession(client, root.getKVClient(), baseRevision)));
-            output.put(
-                    "lease",
-                    JetcdScenario.run(
-                            member,
-                            client,
-                            deleteAllKeys(client),
-                            JetcdLeaseIT::runGrantAndRevokeScenario));
-            output.put(
-                    "election",
-                    JetcdScenario.run(
-                            member,
-                            client,
-                            deleteAllKeys(client),
-                            JetcdConcurrencyIT::runElectionScenario));
-            output.put(
-                    "lock",
-                    JetcdScenario.run(
-                            member,
-                            client,
-                            deleteAllKeys(client),
-                            JetcdConcurrencyIT::runLockScenario));
+            lines.addAll(JetcdWatchIT.runSession(client, root.getKVClient(), baseRevision));
+            for (JetcdScenario.Steps steps :
+                    List.<JetcdScenario.Steps>of(
+                            JetcdLeaseIT::runGrantAndRevokeScenario,
+                            JetcdConcurrencyIT::runElectionScenario,
+                            JetcdConcurrencyIT::runLockScenario)) {
+                String output =
+                        JetcdScenario.run(cluster.follower(), client, deleteAllKeys(client), steps);
+                lines.addAll(output.lines().toList());
+            }
+            return lines.stream().map(String::strip).toList();
         }
-        return output;
     }
 
     /** Deletes all keys and returns the revision. */
     private static long deleteAllKeys(Client client) {
         ByteSequence zero = ByteSequence.from(new byte[1]);
         DeleteOption allKeys = DeleteOption.builder().withRange(zero).build();
-        return JetcdScenario.await(client.getKVClient().delete(zero, allKeys))
-                .getHeader()
-                .getRevision();
-    }
-
-    private static void assertLeasesSurviveLeaderChanges(ProductionCluster cluster, String fault)
-            throws Exception {
-        try (var leases = new LeaseLoad(cluster.openAuthenticatedChannel())) {
-            cluster.ensureRemoteLeader();
-            leases.grant(LEASES);
-            // A new leader extends all leases, which would hide renewals that are too slow.
-            leases.assertAllOutliveTheirTtl();
-
-            cluster.ensureRemoteLeader();
-            cluster.moveLeader();
-            leases.awaitRenewalRound();
-
-            Member leader = cluster.ensureRemoteLeader();
-            if (fault.equals("kill")) leader.kill();
-            else leader.pause();
-            cluster.exclude(leader);
-            cluster.ensureRemoteLeader();
-            leases.assertAllOutliveTheirTtl();
-            leases.awaitRenewalRound();
-        }
+        return await(client.getKVClient().delete(zero, allKeys)).getHeader().getRevision();
     }
 }

@@ -12,7 +12,6 @@ import io.quorate.e2e.framework.Processes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -32,7 +31,7 @@ import java.util.regex.Pattern;
  * Runs the commands of {@code docs/getting-started/local-cluster.md} verbatim, except for the
  * ports, with etcd's own etcdctl.
  */
-@Timeout(300)
+@Tag("ci")
 final class ReadmeClusterIT {
     private static final Path GUIDE = Path.of("../../../docs/getting-started/local-cluster.md");
     private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");

@@ -12,7 +12,6 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,8 +37,7 @@ import java.util.stream.Stream;
  * cluster, which still dials them, keeps running. The same scenario runs against etcd to confirm
  * the expected messages.
  */
-@Timeout(300)
-@Tag("slow")
+@Tag("ci")
 final class RestoredClusterIT {
     private static final String OLD_TOKEN = "checks";
     private static final String MISMATCH_MESSAGE = "cluster ID mismatch";

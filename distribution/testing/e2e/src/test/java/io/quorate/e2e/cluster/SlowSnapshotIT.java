@@ -17,7 +17,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -43,8 +42,7 @@ import java.util.function.BooleanSupplier;
  * while clients write to the leader. The writes must be unaffected. All members have a small heap,
  * so that with a large enough data set neither side can buffer the snapshot.
  */
-@Timeout(3600)
-@Tag("slow")
+@Tag("ci")
 final class SlowSnapshotIT {
     private static final int MEGABYTES = Integer.getInteger("quorate.snapshot.megabytes", 48);
     private static final String STORAGE = System.getProperty("quorate.snapshot.storage", "file");

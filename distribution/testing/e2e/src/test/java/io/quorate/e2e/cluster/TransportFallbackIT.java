@@ -9,12 +9,14 @@ import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.util.List;
 
 /** Tests members that reach each other only by falling back to etcd's peer protocol. */
+@Tag("ci")
 final class TransportFallbackIT {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -35,7 +35,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.time.Duration;
@@ -60,8 +59,7 @@ import java.util.function.BooleanSupplier;
  * <p>{@code -Dauth.kills=100} makes a long run, and {@code -Dseed=N} repeats the order of changes
  * and kills. Both are paced by the number of writes, so coverage does not depend on machine speed.
  */
-@Timeout(7200)
-@Tag("slow")
+@Tag("ci")
 final class AuthKillIT {
     private static final int KILLS = Integer.getInteger("auth.kills", 3);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
@@ -357,7 +355,9 @@ final class AuthKillIT {
     private static void assertMembersAgree(FaultInjectingCluster cluster) {
         Set<String> states = new HashSet<>();
         for (FaultInjectingCluster.Node node : cluster.nodes()) {
-            try (Client client = node.client()) {
+            Duration timeout = Duration.ofSeconds(60);
+            var config = ClientConfig.of(node.endpoint()).withTimeouts(timeout, timeout);
+            try (Client client = Client.connect(config)) {
                 awaitCondition(() -> statusOf(() -> client.kv().get(LAST_KEY)).isOk());
                 long revision = client.kv().get(LAST_KEY).orElseThrow().getModRevision();
                 states.add(

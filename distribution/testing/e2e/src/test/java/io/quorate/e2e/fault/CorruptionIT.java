@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  * <p>{@code -Dcorruptions=200} makes a long run. {@code -Dseed=N} selects the same bits if the
  * files are the same.
  */
-@Tag("slow")
+@Tag("ci")
 final class CorruptionIT {
     private static final int BIT_FLIPS = Integer.getInteger("corruptions", 8);
     private static final int WRITES = 600;

@@ -13,8 +13,8 @@ import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Kills the leader while clients of the followers, which never retry, have requests in flight. */
-@Timeout(300)
+@Tag("ci")
 final class FailoverIT {
     private static final int CLIENTS_PER_MEMBER = 4;
 
@@ -37,7 +37,8 @@ final class FailoverIT {
     void followersDetectTheExitAndApplyEachWriteOnce() throws Exception {
         List<String> names = List.of("a", "b", "c");
         Cluster cluster = new Cluster(members, Binaries.quorate());
-        names.forEach(cluster::withMember);
+        // Keeps a stall from causing an election before the kill.
+        names.forEach(name -> cluster.withMember(name, "--election-timeout=10000"));
         Member leader = cluster.start().awaitLeader();
         List<Member> followers =
                 names.stream().map(cluster::member).filter(member -> member != leader).toList();

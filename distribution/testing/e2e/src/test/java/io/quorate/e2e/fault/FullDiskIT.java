@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs {@link FullDiskScenario} on each persistent storage plugin. Skipped if mounting is not
  * permitted.
  */
-@Tag("slow")
+@Tag("ci")
 final class FullDiskIT {
     @RegisterExtension final Members members = Members.perTest();
 

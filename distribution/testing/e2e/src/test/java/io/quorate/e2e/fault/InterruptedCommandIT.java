@@ -13,7 +13,6 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,7 +37,7 @@ import java.util.stream.Stream;
  * <p>{@code src/test/c/file-faults.c} injects the fault at a chosen file system call of the real
  * process. {@code -Dinterrupt.step=N} replaces the chosen calls by every N-th call.
  */
-@Tag("slow")
+@Tag("ci")
 final class InterruptedCommandIT {
     private static final int STRIDE = Integer.getInteger("interrupt.step", 0);
     private static final String INJECTED_MESSAGE = "injected fault at ";
@@ -93,9 +92,6 @@ final class InterruptedCommandIT {
     @BeforeAll
     static void createSource() {
         Path directory = MEMBERS.newDirectory("faults");
-        boolean hasCompiler = ReleaseArtifacts.trySh(directory, "command -v cc").exitCode() == 0;
-        Assumptions.assumeTrue(
-                hasCompiler || System.getenv("CI") != null, "no cc; see src/test/sh/c-compiler.sh");
         faultLibrary = directory.resolve("file-faults.so");
         Path sourceFile = Path.of("src/test/c/file-faults.c").toAbsolutePath();
         ReleaseArtifacts.sh(

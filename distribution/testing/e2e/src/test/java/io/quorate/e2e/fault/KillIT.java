@@ -60,6 +60,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>{@code -Dkills=100} makes a long run; {@code -Dseed=N} repeats the kill points approximately.
  */
+@Tag("ci")
 final class KillIT {
     private static final int KILLS = Integer.getInteger("kills", 5);
     private static final int WRITERS = 24;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.proto.HashKVResponse;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.FaultInjectingCluster;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.history.ListClient;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -46,6 +48,7 @@ import java.util.function.Supplier;
  * -Dhistory.storage=file,xodus,memory} and {@code -Dhistory.transport=http2} select the plugins,
  * which otherwise depend on the seed.
  */
+@Tag("ci")
 final class LinearizabilityIT {
     private static final int SECONDS = Integer.getInteger("history.seconds", 20);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
@@ -96,6 +99,7 @@ final class LinearizabilityIT {
 
     private final Random random = new Random(SEED);
     private final CountDownLatch stopSignal = new CountDownLatch(1);
+    private final AtomicLong operationCount = new AtomicLong();
     private final List<RegisterClient> registerClients = new ArrayList<>();
     private final List<ListClient> listClients = new ArrayList<>();
     private final List<WatchClient> watches = new ArrayList<>();
@@ -123,6 +127,8 @@ final class LinearizabilityIT {
         try (FaultInjectingCluster cluster =
                 new FaultInjectingCluster(members, TRANSPORT, storage)) {
             startClients(cluster);
+            // The checks need completed operations, however slowly the cluster recovers.
+            Cluster.await(() -> operationCount.get() >= 500, () -> "; seed " + SEED);
             injectFaults(cluster);
             recoverAndStop(cluster);
             checkRegisters();
@@ -172,6 +178,7 @@ final class LinearizabilityIT {
         Random delayRandom = new Random();
         while (!sleepUnlessStopped(delayRandom.nextInt(12))) {
             action.run();
+            operationCount.incrementAndGet();
         }
     }
 

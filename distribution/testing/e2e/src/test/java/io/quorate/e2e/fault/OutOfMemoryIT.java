@@ -11,7 +11,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.util.ArrayList;
@@ -22,8 +21,7 @@ import java.util.Map;
  * A member that runs out of memory must exit immediately. Restarted with more memory, it must have
  * every acknowledged write.
  */
-@Timeout(300)
-@Tag("slow")
+@Tag("ci")
 final class OutOfMemoryIT {
     private static final String JAVA_OPTS = "QUORATE_JAVA_OPTS";
 
@@ -73,13 +71,11 @@ final class OutOfMemoryIT {
     }
 
     private static Exec.Result put(Member member, String key, String value) {
-        return etcdctl(member, value, "put", key, "--command-timeout=20s");
+        return etcdctl(member, value, "put", key, "--dial-timeout=20s", "--command-timeout=20s");
     }
 
     private static String get(Member member, String key) {
-        return etcdctl(member, "", "get", key, "--print-value-only", "--command-timeout=20s")
-                .stdout()
-                .strip();
+        return etcdctl(member, "", "get", key, "--print-value-only").stdout().strip();
     }
 
     private static Exec.Result etcdctl(Member member, String stdin, String... args) {
@@ -87,6 +83,6 @@ final class OutOfMemoryIT {
         command.add(Binaries.etcdctl37().toString());
         command.add("--endpoints=" + member.endpoint());
         command.addAll(List.of(args));
-        return Exec.run(command, Map.of(), stdin);
+        return Exec.runEtcdctl(command, Map.of(), stdin);
     }
 }

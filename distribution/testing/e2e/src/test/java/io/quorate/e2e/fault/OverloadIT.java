@@ -24,8 +24,8 @@ import java.util.Map;
  * they raise NOSPACE. Elections and lease expiry depend on the machine's speed, so only the
  * benchmark reports them.
  */
-@Tag("slow")
 @Timeout(900)
+@Tag("ci")
 final class OverloadIT {
 
     private static final int LIMIT_MIB = 512;

@@ -15,8 +15,8 @@ import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.net.URI;
@@ -28,7 +28,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Acts as the etcd leader of a member that has the lowest supported memory limit. */
-@Timeout(300)
+@Tag("ci")
 final class PeerMemoryIT {
     private static final int MSG_APP = 3;
     private static final long LEADER_ID = 0xe1;

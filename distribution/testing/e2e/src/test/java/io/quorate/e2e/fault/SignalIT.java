@@ -40,6 +40,7 @@ import java.util.concurrent.TimeUnit;
  * Sends a signal during writes. The member must shut down gracefully and keep every acknowledged
  * write.
  */
+@Tag("ci")
 final class SignalIT {
     private static final int WRITERS = 16;
     private static final int WRITES_BEFORE_SIGNAL = 500;

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +55,17 @@ public final class Exec {
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
+    }
+
+    /**
+     * Runs a v3 etcdctl command line, program name included, with timeouts that only guard against
+     * hangs. Flags in {@code command} override them.
+     */
+    public static Result runEtcdctl(
+            List<String> command, Map<String, String> environment, String stdin) {
+        List<String> withTimeouts = new ArrayList<>(command);
+        withTimeouts.addAll(1, List.of("--dial-timeout=60s", "--command-timeout=60s"));
+        return run(withTimeouts, environment, stdin);
     }
 
     private static CompletableFuture<String> readAllAsync(InputStream stream) {

@@ -282,7 +282,7 @@ public final class Member {
 
     private void signal(String name) {
         Exec.Result result =
-                Exec.run(List.of("kill", "-" + name, Long.toString(pid())), Map.of(), "");
+                Exec.run(List.of("sh", "-c", "kill -" + name + " " + pid()), Map.of(), "");
         if (result.exitCode() != 0) {
             throw new AssertionError("kill -" + name + ": " + result.stderr());
         }

@@ -2,8 +2,6 @@ package io.quorate.e2e.framework;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.junit.jupiter.api.Assumptions;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,20 +23,7 @@ public final class ReleaseArtifacts {
                 .map(line -> directory.resolve(line.split("  ")[1]))
                 .findFirst()
                 .orElseThrow(() ->
-                        new AssertionError("no *" + suffix + "; mvn -Ppackaging verify builds it"));
-    }
-
-    /** Skips the test if a program is missing, or fails it if {@code CI} is set. */
-    public static void requirePrograms(String... programs) {
-        for (String program : programs) {
-            if (trySh(Path.of("/"), "command -v " + program).exitCode() == 0) continue;
-            String message =
-                    program
-                            + " not found; see"
-                            + " distribution/testing/e2e/src/test/sh/package-tools.sh";
-            if (System.getenv("CI") != null) throw new IllegalStateException(message);
-            Assumptions.abort(message);
-        }
+                        new AssertionError("no *" + suffix + " in " + directory + "/SHA256SUMS"));
     }
 
     /** Runs a script with {@code sh -e}, asserts that it succeeds, and returns its output. */

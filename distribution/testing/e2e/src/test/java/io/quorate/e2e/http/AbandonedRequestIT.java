@@ -11,6 +11,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ import java.util.Map;
  * client has gone. A token of a login that has not been applied, or a lost quorum, makes the
  * handler wait.
  */
+@Tag("ci")
 final class AbandonedRequestIT {
     private static final int KEY_BYTES = 150_000;
     private static final int CONNECTIONS = 20;

@@ -8,6 +8,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Runs an installation whose product name needs escaping in HTML and in JSON. */
+@Tag("ci")
 class BrandingIT {
     private static final String PRODUCT = "Äcme \"K&amp;V\" </title><b>Store";
 

@@ -8,6 +8,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.RawHttpConnection;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Client connections cannot use the file descriptors that a member needs for itself. */
+@Tag("ci")
 final class ConnectionLimitIT {
     private static final int FILE_LIMIT = 600;
     private static final int CONNECTION_LIMIT = FILE_LIMIT / 2;

@@ -10,8 +10,8 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Runs the HTTP/2 conformance suite h2spec, in strict mode, against a member's client port. */
-@Timeout(300)
+@Tag("ci")
 final class H2specIT {
     private static final int TEST_CASE_COUNT = 146;
     private static final Pattern FAILED_CASE = Pattern.compile("(?m)^ *\\S+ \\d+: (.*)\\n *-> ");

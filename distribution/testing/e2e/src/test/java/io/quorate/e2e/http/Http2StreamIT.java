@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Stresses one HTTP/2 connection with grpc-java's Netty client. No call may fail unexpectedly, and
  * the server's memory must stay bounded.
  */
+@Tag("ci")
 final class Http2StreamIT {
     private static final int TIMEOUT_SECONDS = 120;
     private static final int LARGE_BYTES = 300_000;

@@ -8,7 +8,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.BufferedReader;
@@ -32,7 +31,7 @@ import java.util.stream.Collectors;
  * Sends the same JSON gateway requests to Quorate and etcd. The responses must be equal except for
  * terms, TTLs and tokens.
  */
-@Timeout(300)
+@Tag("ci")
 final class JsonDifferentialIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
     private static final Pattern REQUEST_LINE = Pattern.compile("(?:(\\d+) lines )?(\\S+) ?(.*)");

@@ -9,7 +9,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -21,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Runs the examples of docs/reference/json-api.md verbatim, except for the port. */
-@Timeout(120)
+@Tag("ci")
 final class JsonGuideIT {
     private static final Path GUIDE = Path.of("../../../docs/reference/json-api.md");
     private static final Pattern EXAMPLE =

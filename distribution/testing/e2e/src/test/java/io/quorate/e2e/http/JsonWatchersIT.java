@@ -11,7 +11,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -38,7 +37,7 @@ import java.util.regex.Pattern;
  * Tests the JSON gateway with many clients, including ones that stop reading or disconnect
  * abruptly.
  */
-@Timeout(300)
+@Tag("ci")
 final class JsonWatchersIT {
     /** With {@code -Djson.seconds=60} or more, put latency is also asserted. */
     private static final int DURATION_SECONDS = Integer.getInteger("json.seconds", 4);

@@ -39,6 +39,7 @@ import java.util.stream.Collectors;
  * Dashboards and alerts are written for etcd's metrics, so Quorate must export the same families in
  * a valid format.
  */
+@Tag("ci")
 final class MetricsIT {
     /**
      * Metrics of etcd that a Quorate member does not export. In addition, {@code jvm_} metrics
@@ -187,7 +188,7 @@ final class MetricsIT {
                                     Binaries.etcdctl37().toString(),
                                     "--endpoints=" + member.endpoint()));
             command.addAll(List.of(line.split(" ")));
-            Exec.run(command, Map.of(), "");
+            Exec.runEtcdctl(command, Map.of(), "");
         }
         get(member, "/health");
         get(member, "/readyz");

@@ -10,7 +10,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.net.URI;
@@ -26,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /** Sends WebSocket requests as a browser does to Quorate and etcd, and compares the messages. */
-@Timeout(120)
+@Tag("ci")
 final class WebSocketIT {
     private static final int TIMEOUT_SECONDS = 60;
     private static final String WATCH_CREATE_JSON = "{\"create_request\":{\"key\":\"Zm9v\"}}";

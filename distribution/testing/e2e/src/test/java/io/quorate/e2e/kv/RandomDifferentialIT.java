@@ -39,7 +39,7 @@ import java.util.concurrent.TimeUnit;
  * <p>{@code -Dseed=N} replays a run, {@code -Doperations=N} sets its length, and {@code
  * -Dreference=FILE} selects another reference server.
  */
-@Tag("slow")
+@Tag("ci")
 final class RandomDifferentialIT {
     private static final int OPERATIONS = Integer.getInteger("operations", 4_000);
     private static final int CHECKPOINT_INTERVAL = 2_000;

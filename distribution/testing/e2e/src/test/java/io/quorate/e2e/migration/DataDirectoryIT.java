@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Tests what etcd, scripts and later starts find in a data directory. */
+@Tag("ci")
 final class DataDirectoryIT {
     private static final String SNAP_GUARD = "member/snap/.touch: is a directory";
     private static final String WAL_GUARD = "run-etcdutl-rollback";
@@ -134,7 +135,8 @@ final class DataDirectoryIT {
 
     private static String etcdctl(Member member, String... arguments) {
         List<String> command = new ArrayList<>(List.of(arguments));
-        command.addAll(List.of("--endpoints=" + member.endpoint(), "--command-timeout=60s"));
+        command.add("--endpoints=" + member.endpoint());
+        command.addAll(List.of("--dial-timeout=60s", "--command-timeout=60s"));
         return run(Binaries.etcdctl37(), command.toArray(String[]::new));
     }
 

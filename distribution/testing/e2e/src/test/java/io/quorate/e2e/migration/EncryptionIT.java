@@ -16,6 +16,7 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Tests the {@code encryption} storage decorator, installed as a plugin. */
+@Tag("ci")
 final class EncryptionIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final String ENCRYPT = "--storage-decorator=encryption";
@@ -281,7 +283,8 @@ final class EncryptionIT {
 
     private static String etcdctl(Member member, String... arguments) {
         List<String> command = command(Binaries.etcdctl37(), arguments);
-        command.addAll(List.of("--endpoints=" + member.endpoint(), "--command-timeout=60s"));
+        command.add("--endpoints=" + member.endpoint());
+        command.addAll(List.of("--dial-timeout=60s", "--command-timeout=60s"));
         return run(command, Map.of());
     }
 

@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -42,7 +41,7 @@ import java.util.stream.Collectors;
  * of the file format, two of the members are killed instead of stopped. {@code
  * -Dreference.etcd=FILE} selects another etcd release.
  */
-@Tag("slow")
+@Tag("ci")
 final class InPlaceMigrationIT {
     private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
     private static final Duration LOAD_INTERVAL =
@@ -69,7 +68,7 @@ final class InPlaceMigrationIT {
     }
 
     @Test
-    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    @Timeout(900)
     void clusterMovesToQuorateAndBackWithoutLosingWritesOrEvents() throws Exception {
         startEtcdCluster();
         // A new etcd member reports 3.5.0 until it has migrated its storage in the background.

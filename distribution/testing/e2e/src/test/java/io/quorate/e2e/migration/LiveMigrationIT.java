@@ -23,7 +23,6 @@ import io.quorate.e2e.framework.Members;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.nio.file.Path;
@@ -33,13 +32,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
  * Replaces the members of an etcd cluster with Quorate members under load, and then replaces those
  * with etcd again. The module README lists the properties for other etcd releases and longer runs.
  */
+@Tag("ci")
 final class LiveMigrationIT {
     private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
     private static final boolean USE_PEER_TLS = !Boolean.getBoolean("migration.plaintext");
@@ -71,7 +70,6 @@ final class LiveMigrationIT {
     }
 
     @Test
-    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     @Tag("PE-02")
     @Tag("PE-03")
     @Tag("PE-04")

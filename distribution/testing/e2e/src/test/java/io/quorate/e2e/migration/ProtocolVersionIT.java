@@ -16,7 +16,6 @@ import io.quorate.e2e.framework.Members;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,9 +30,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /** Runs this build together with older builds, etcd and newer clusters. */
+@Tag("ci")
 final class ProtocolVersionIT {
     @RegisterExtension final Members memberFactory = Members.perTest();
 
@@ -48,7 +47,6 @@ final class ProtocolVersionIT {
     /** {@code -Dupgrade.from} is the {@code bin/etcd} of a build without version negotiation. */
     @Test
     @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void rollingUpgradeUnderLoadRaisesTheVersionAfterTheLastMember() throws IOException {
         Path oldBuild = launcher(Path.of(System.getProperty("upgrade.from")));
         cluster.bootstrap(oldBuild, oldBuild, oldBuild);

@@ -17,7 +17,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -32,8 +31,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Exchanges snapshots between Quorate and etcd in both directions, with the tools of both. */
-@Timeout(900)
-@Tag("slow")
+@Tag("ci")
 class SnapshotIT {
     private static final Map<String, String> ENVIRONMENT =
             Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_JAVA_OPTS", "-Xmx256m");
@@ -283,7 +281,6 @@ class SnapshotIT {
      * throughput.
      */
     @Test
-    @Timeout(7200)
     @Tag("MA-14")
     void largeSnapshotRoundTripsWithSmallHeap() throws IOException {
         int megabytes = Integer.getInteger("snapshot.megabytes", 24);
@@ -421,7 +418,7 @@ class SnapshotIT {
 
     private static String etcdctl(Member member, String... args) {
         List<String> commandLine = new ArrayList<>(List.of("--endpoints", member.endpoint()));
-        commandLine.add("--command-timeout=600s");
+        commandLine.addAll(List.of("--dial-timeout=60s", "--command-timeout=600s"));
         commandLine.addAll(List.of(args));
         Exec.Result result = run(Binaries.etcdctl37(), commandLine);
         assertEquals(

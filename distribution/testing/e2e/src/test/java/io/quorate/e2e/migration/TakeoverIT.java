@@ -33,6 +33,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /** Starts Quorate on data directories that etcd wrote. */
+@Tag("ci")
 final class TakeoverIT {
     /** Keeps recent writes out of etcd's database, so that only its WAL has them. */
     private static final String DELAY_DATABASE_COMMITS = "--backend-batch-interval=1h";

@@ -11,7 +11,6 @@ import io.quorate.e2e.framework.Members;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -24,7 +23,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Migrates the data directory of etcd 3.4, with v2 and v3 keys, to Quorate. */
-@Timeout(300)
+@Tag("ci")
 final class V2MigrationIT {
     private static final Path GUIDE = Path.of("../../../docs/operations/migrate-v2-data.md");
     private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");

@@ -9,6 +9,7 @@ import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 import io.quorate.e2e.monitoring.MonitoringFiles.Alert;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** Checks the shipped alerting rules against synthetic series, and their links to runbooks. */
+@Tag("ci")
 final class AlertRulesIT {
     private static final Path UNIT_TESTS = Path.of("src/test/resources/monitoring/alerts-test.yml");
     private static final String PAGE = "docs/operations/monitoring.md";

@@ -39,8 +39,8 @@ import java.util.stream.Collectors;
  * checks the shipped rules and dashboard under light load. The tests share the cluster, and the
  * later ones inject faults into it.
  */
-@Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("ci")
 final class PrometheusIT {
     private static final String MONITORING = "monitoring.md";
     private static final String TROUBLESHOOTING = "troubleshooting.md";

@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.Members;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -35,6 +36,7 @@ import java.util.stream.Stream;
 
 /** Runs a member with the plugin {@code schema} and the rules from the operator's guide. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("ci")
 class AdmissionIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 

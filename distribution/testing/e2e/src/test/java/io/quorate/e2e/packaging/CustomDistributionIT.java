@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
  * Builds custom distributions with the tarball's {@code quorate-pack}. {@link VendorGuideIT} covers
  * one with a third-party plugin.
  */
-@Tag("packaging")
+@Tag("ci")
 class CustomDistributionIT {
     private static final String PACK_COMMAND =
             "quorate-*/bin/quorate-pack own.yml --formats tarball\n";

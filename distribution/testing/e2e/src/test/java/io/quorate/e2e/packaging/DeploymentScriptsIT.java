@@ -13,7 +13,6 @@ import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** What installation and start scripts that were written for etcd rely on. */
-@Timeout(300)
+@Tag("ci")
 final class DeploymentScriptsIT {
     @RegisterExtension final Members members = Members.perTest();
 

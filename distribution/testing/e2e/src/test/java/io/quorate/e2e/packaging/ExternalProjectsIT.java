@@ -11,6 +11,7 @@ import io.quorate.e2e.framework.Members;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -37,7 +38,7 @@ import java.util.stream.Stream;
  * Builds the examples of the embedded server and the admission plugin as ordinary Maven projects,
  * which inherit nothing from Quorate's build.
  */
-@Tag("packaging")
+@Tag("ci")
 class ExternalProjectsIT {
     static final String OLDEST_JUNIT = "5.11.4";
 
@@ -70,6 +71,7 @@ class ExternalProjectsIT {
     private static Path directory;
 
     @BeforeAll
+    @Timeout(900)
     static void build() throws Exception {
         directory = MEMBERS.newDirectory("external");
         String guide = Files.readString(SOURCES.resolve("docs/getting-started/embedded-server.md"));

@@ -14,6 +14,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Random;
 
 /** How {@code bin/memory.sh} finds the memory limit, and what the server does with it. */
+@Tag("ci")
 final class HeapSizingIT {
     @RegisterExtension final Members members = Members.perTest();
     @TempDir Path directory;

@@ -25,7 +25,7 @@ import java.util.List;
  * Tests the container image: inspected with skopeo, unpacked with umoci, and run with {@link
  * Containers}.
  */
-@Tag("packaging")
+@Tag("nightly")
 class ImageIT {
     @RegisterExtension static final Members DIRECTORIES = Members.perClass();
 
@@ -37,7 +37,6 @@ class ImageIT {
 
     @BeforeAll
     static void unpack() throws IOException {
-        ReleaseArtifacts.requirePrograms("skopeo", "umoci", "ip");
         Path directory = DIRECTORIES.newDirectory("image");
         Assumptions.assumeTrue(
                 ReleaseArtifacts.trySh(directory, "unshare --mount --net true; unshare -r true")

@@ -18,7 +18,7 @@ import java.nio.file.Path;
  * Inspects the Linux packages and the tarball with the bundled runtime, using their native tools.
  * {@code src/test/sh/clean-debian.sh} installs the packages under a real systemd.
  */
-@Tag("packaging")
+@Tag("nightly")
 class PackagesIT {
     @RegisterExtension final Members members = Members.perTest();
 
@@ -27,7 +27,6 @@ class PackagesIT {
     @Tag("PK-12")
     @Tag("SD-67")
     void debAndRpmContainSameFilesAndRunnableServer() throws IOException {
-        ReleaseArtifacts.requirePrograms("dpkg-deb", "rpm");
         Path directory = members.newDirectory("packages");
         String script =
                 """

@@ -7,6 +7,7 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -23,7 +24,7 @@ import java.util.stream.Collectors;
  * templates outside the reactor, installs them, and runs a cluster on all three. It runs a subset
  * of each TCK; {@code -Dquorate.templates.tck='*'} runs every test.
  */
-@Tag("packaging")
+@Tag("ci")
 class PluginGuidesIT {
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
     private static final String TCK_TESTS =
@@ -34,6 +35,7 @@ class PluginGuidesIT {
     @RegisterExtension final Members members = Members.perTest();
 
     @Test
+    @Timeout(900)
     void pluginTemplatesPassTcksAndRunACluster() throws Exception {
         Path directory = members.newDirectory("templates");
         Map<String, String> environment = new HashMap<>(VendorGuideIT.environment(directory));

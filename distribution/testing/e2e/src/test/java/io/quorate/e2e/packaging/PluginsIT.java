@@ -41,7 +41,7 @@ import javax.net.ssl.SSLContext;
  * Tests {@code etcd plugins install}, {@code verify} and {@code remove} with plugins from this
  * build.
  */
-@Tag("slow")
+@Tag("ci")
 class PluginsIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final Path HAZELCAST =

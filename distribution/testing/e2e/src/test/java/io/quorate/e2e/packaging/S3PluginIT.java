@@ -14,6 +14,7 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.plugin.s3.SeaweedFs;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
 /** Runs the installed plugin {@code s3}, whose module layer the plugin's own tests do not cover. */
+@Tag("ci")
 class S3PluginIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final String URL = "s3://backups/cluster";
@@ -81,6 +83,7 @@ class S3PluginIT {
                         Binaries.quorateEtcdctl(),
                         List.of(
                                 "--endpoints=" + member.endpoint(),
+                                "--dial-timeout=60s",
                                 "--command-timeout=60s",
                                 "put",
                                 "key",

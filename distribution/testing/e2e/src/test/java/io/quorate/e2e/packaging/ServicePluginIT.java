@@ -10,8 +10,8 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.BufferedReader;
@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  * Installs the {@code registry} plugin, and calls it with grpcurl and curl over mutual TLS with
  * auth enabled.
  */
+@Tag("ci")
 class ServicePluginIT {
     private static final Path REGISTRY =
             Path.of(
@@ -41,7 +42,6 @@ class ServicePluginIT {
     private Member member;
 
     @Test
-    @Timeout(300)
     void installedRegistryServesGrpcurlAndCurl() throws Exception {
         Path grpcurl = Binaries.grpcurl();
         Path directory = members.newDirectory("service");
@@ -134,6 +134,8 @@ class ServicePluginIT {
                     concat(
                             List.of(
                                     Binaries.etcdctl37().toString(),
+                                    "--dial-timeout=60s",
+                                    "--command-timeout=60s",
                                     "--endpoints=" + member.endpoint()),
                             command.split(" ")));
         }
@@ -159,7 +161,7 @@ class ServicePluginIT {
                                     "web/brief",
                                     "-XPUT",
                                     "-daddress=10.0.0.2:80",
-                                    "-dttl=2")));
+                                    "-dttl=10")));
             awaitLine(output, "10.0.0.2:80");
             awaitLine(output, "removed");
             assertEquals(1, member.metric("etcd_debugging_mvcc_watcher_total"));

@@ -15,6 +15,7 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /** The start scripts: side effects of a start, and independence from the caller's environment. */
+@Tag("ci")
 final class StartScriptIT {
     /** Each of these variables alone stops a JVM that reads it, or changes its output. */
     private static final Map<String, String> INTERFERING_ENVIRONMENT =
@@ -63,7 +65,8 @@ final class StartScriptIT {
         member.start();
 
         shell(
-                "\"$1\"/bin/etcdctl --endpoints \"$2\" put k v && \"$1\"/bin/etcd gateway --help",
+                "\"$1\"/bin/etcdctl --dial-timeout=60s --command-timeout=60s --endpoints \"$2\""
+                        + " put k v && \"$1\"/bin/etcd gateway --help",
                 environment,
                 home,
                 member.endpoint());
@@ -122,7 +125,7 @@ final class StartScriptIT {
                 show='env | grep -E "JAVA_.*OPT|CLASSPATH|^LC_|^LANG|^QUORATE_" | sort'
                 sh -c "$show"
                 echo ---
-                "$1"/bin/etcdctl --endpoints "$2" lock name -- sh -c "$show"
+                "$1"/bin/etcdctl --dial-timeout=60s --endpoints "$2" lock name -- sh -c "$show"
                 """;
 
         String[] environments =

@@ -20,6 +20,7 @@ import io.quorate.plugin.ldap.Slapd;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,7 +39,7 @@ import java.util.stream.Stream;
  * the example of each of the four kinds of extension, and packs and runs a distribution that
  * combines the kinds.
  */
-@Tag("slow")
+@Tag("ci")
 class VendorDistributionIT {
     @RegisterExtension static final Members SHARED = Members.perClass();
 
@@ -82,6 +83,7 @@ class VendorDistributionIT {
 
     /** Builds the examples in one reactor, whose projects inherit nothing from it. */
     @BeforeAll
+    @Timeout(900)
     static void buildExamples() throws Exception {
         StringBuilder modules = new StringBuilder();
         for (Example example : EXAMPLES) {

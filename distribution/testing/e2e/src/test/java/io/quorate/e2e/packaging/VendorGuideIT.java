@@ -15,6 +15,7 @@ import io.quorate.e2e.kv.StorageComparison;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -40,7 +41,7 @@ import java.util.stream.Stream;
  * else, so nothing is downloaded twice and nothing is installed there. {@code
  * -Dvendor.tck=RocksReopenTest} runs a single TCK class.
  */
-@Tag("packaging")
+@Tag("ci")
 class VendorGuideIT {
     static final Pattern SHELL_BLOCK =
             Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
@@ -74,6 +75,7 @@ class VendorGuideIT {
 
     @Test
     @Tag("T32")
+    @Timeout(900)
     void guideCommandsBuildAndRunVendorDistribution() throws Exception {
         Path directory = members.newDirectory("vendor");
         String output = runScript(guideScript(), directory, environment(directory));

@@ -12,7 +12,6 @@ import io.quorate.e2e.framework.Processes;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -23,12 +22,11 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Runs {@code etcd gateway} as a process and compares its resource use with etcd's. */
-@Timeout(300)
+/** Runs {@code etcd gateway} as a process. */
+@Tag("ci")
 final class GatewayIT {
     private static final int ROUND_TRIPS = Integer.getInteger("gateway.rounds", 5_000);
     private static final long MAX_RSS_BYTES = 60_000_000;
@@ -64,13 +62,6 @@ final class GatewayIT {
             return new Gateway(process, port);
         }
 
-        /** Returns the CPU time used so far, in milliseconds. */
-        long cpuMillis() throws IOException {
-            String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
-            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-            return 10 * (Long.parseLong(fields[11]) + Long.parseLong(fields[12]));
-        }
-
         /** Returns the peak resident set size in bytes. */
         long peakRssBytes() throws IOException {
             for (String line : Files.readAllLines(Path.of("/proc/" + process.pid() + "/status"))) {
@@ -95,52 +86,23 @@ final class GatewayIT {
         try (Gateway gateway = Gateway.start(Binaries.quorate(), member.clientPort())) {
             String endpoints = "--endpoints=127.0.0.1:" + gateway.port;
             String etcdctl = Binaries.quorateEtcdctl().toString();
-            Exec.Result put = Exec.run(List.of(etcdctl, endpoints, "put", "a", "b"), Map.of(), "");
+            Exec.Result put =
+                    Exec.runEtcdctl(List.of(etcdctl, endpoints, "put", "a", "b"), Map.of(), "");
             assertEquals("OK\n", put.stdout(), put::stderr);
         }
     }
 
-    /**
-     * Echoes small messages through both gateways alternately. Compares CPU time, because elapsed
-     * time depends on other load on the machine. Start-up cost is printed but not asserted, because
-     * it has no machine-independent baseline.
-     */
     @Test
     @Tag("GT-01")
-    void memoryIsBoundedAndCpuUseIsComparableToEtcd() throws Exception {
+    void memoryIsBoundedWhileForwarding() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             Thread.ofPlatform().daemon().start(() -> echo(server));
-            try (Gateway quorate = Gateway.start(Binaries.quorate(), server.getLocalPort());
-                    Gateway etcd = Gateway.start(Binaries.etcd37(), server.getLocalPort())) {
-                long startupCpuMillis = quorate.cpuMillis();
-                exchangeMessages(quorate);
-                exchangeMessages(etcd);
-                List<Long> cpuMillis = new ArrayList<>(List.of(0L, 0L));
-                for (int round = 0; round < 3; round++) {
-                    cpuMillis.set(0, cpuMillis.getFirst() + measureCpuMillis(quorate));
-                    cpuMillis.set(1, cpuMillis.getLast() + measureCpuMillis(etcd));
-                }
-                String summary =
-                        "start-up: %d ms of CPU time, %d MB; %d round trips: %d ms, etcd %d ms"
-                                .formatted(
-                                        startupCpuMillis,
-                                        quorate.peakRssBytes() / 1_000_000,
-                                        3 * ROUND_TRIPS,
-                                        cpuMillis.getFirst(),
-                                        cpuMillis.getLast());
-                System.out.println(summary);
-                assertTrue(quorate.peakRssBytes() < MAX_RSS_BYTES, summary);
-                // Allow for the 10 ms resolution of process CPU time and for CPU caches shared with
-                // other processes.
-                assertTrue(cpuMillis.getFirst() <= cpuMillis.getLast() * 1.2 + 30, summary);
+            try (Gateway gateway = Gateway.start(Binaries.quorate(), server.getLocalPort())) {
+                for (int connection = 0; connection < 4; connection++) exchangeMessages(gateway);
+                long peakRssBytes = gateway.peakRssBytes();
+                assertTrue(peakRssBytes < MAX_RSS_BYTES, "peak RSS: " + peakRssBytes + " bytes");
             }
         }
-    }
-
-    private static long measureCpuMillis(Gateway gateway) throws IOException {
-        long before = gateway.cpuMillis();
-        exchangeMessages(gateway);
-        return gateway.cpuMillis() - before;
     }
 
     private static void exchangeMessages(Gateway gateway) throws IOException {

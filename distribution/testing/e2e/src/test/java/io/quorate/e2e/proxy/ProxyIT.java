@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
 /**
@@ -44,6 +45,7 @@ import java.util.stream.Collectors;
  *
  * <p>{@code -Dproxy.kills=30} makes a long run, and {@code -Dseed=N} repeats the kills.
  */
+@Tag("ci")
 final class ProxyIT {
     private static final int KILL_COUNT = Integer.getInteger("proxy.kills", 3);
     private static final long SEED = Long.getLong("seed", System.nanoTime());
@@ -54,6 +56,7 @@ final class ProxyIT {
     @RegisterExtension final Members members = Members.perTest();
 
     private final CountDownLatch stopSignal = new CountDownLatch(1);
+    private final AtomicLong operationCount = new AtomicLong();
 
     /** The client is etcd's own etcdctl. */
     @Test
@@ -126,10 +129,8 @@ final class ProxyIT {
                 new ProxyProcess(Binaries.quorate(), member.endpoint(), flags)) {
             // A plaintext client can reach the member only through the proxy.
             String memberAddress = member.endpoint().replace("https://", "");
-            assertNotEquals(
-                    0,
-                    tryEtcdctl(memberAddress, "endpoint", "status", "--command-timeout=2s")
-                            .exitCode());
+            String[] status = {"endpoint", "status", "--dial-timeout=2s", "--command-timeout=2s"};
+            assertNotEquals(0, tryEtcdctl(memberAddress, status).exitCode());
             assertTrue(
                     etcdctl(plaintextProxy.endpoint(), "endpoint", "status")
                             .startsWith(plaintextProxy.endpoint()));
@@ -206,12 +207,9 @@ final class ProxyIT {
     private static Exec.Result tryEtcdctl(String endpoint, String... args) {
         List<String> command =
                 new ArrayList<>(
-                        List.of(
-                                Binaries.etcdctl37().toString(),
-                                "--endpoints=" + endpoint,
-                                "--command-timeout=30s"));
+                        List.of(Binaries.etcdctl37().toString(), "--endpoints=" + endpoint));
         command.addAll(List.of(args));
-        return Exec.run(command, Map.of(), "");
+        return Exec.runEtcdctl(command, Map.of(), "");
     }
 
     @Test
@@ -239,6 +237,8 @@ final class ProxyIT {
                 WatchClient watch = new WatchClient(clients.getLast(), LAST_KEY);
                 watches.put(watch, Thread.ofVirtual().start(watch));
             }
+            // The check needs completed operations, however slowly the members restart.
+            Cluster.await(() -> operationCount.get() >= 200, () -> "; seed " + SEED);
             killMembers(cluster);
             stopSignal.countDown();
             for (Thread worker : workers) {
@@ -263,6 +263,7 @@ final class ProxyIT {
         Random random = new Random();
         while (!sleepUnlessStopped(random.nextInt(12))) {
             registerClient.runOperation();
+            operationCount.incrementAndGet();
         }
     }
 

@@ -38,7 +38,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Runs members with the ldap and oidc plugins, against OpenLDAP and with Go's etcdctl. */
-@Tag("slow")
+@Tag("ci")
 final class ExternalAuthenticationIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final String ALICE = "--user=alice:" + Slapd.PASSWORD;

@@ -10,6 +10,7 @@ import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Runbook;
 import io.quorate.e2e.framework.ServiceHost;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Runs the commands of {@code docs/operations/hardening.md} on a member that only has TLS. */
+@Tag("ci")
 final class HardeningIT {
     private static final String PAGE = "hardening.md";
 

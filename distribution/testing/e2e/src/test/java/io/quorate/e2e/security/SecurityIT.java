@@ -38,7 +38,6 @@ import io.quorate.e2e.framework.ProxyProcess;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -64,7 +63,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The security guarantees of docs/SECURITY.md, on every API of real processes. */
-@Timeout(300)
+@Tag("ci")
 final class SecurityIT {
     private static final int TIMEOUT_SECONDS = 60;
     private static final String OLD_AUTH_REVISION_ERROR =

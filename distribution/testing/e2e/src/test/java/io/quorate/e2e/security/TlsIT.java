@@ -15,7 +15,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,7 +31,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Tests clusters configured with etcd's TLS flags, using etcd's own etcdctl. */
-@Timeout(300)
+@Tag("ci")
 final class TlsIT {
     @RegisterExtension final Members members = Members.perTest();
 

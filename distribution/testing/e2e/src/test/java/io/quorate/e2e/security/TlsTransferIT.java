@@ -9,8 +9,8 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  * Tests that a TLS client connection loses no data, either in the client's first write or during a
  * TLS key update.
  */
-@Timeout(300)
+@Tag("ci")
 final class TlsTransferIT {
     /** About 1 MB, far above the 64 KiB that a client may send before the server's SETTINGS. */
     private static final String LARGE_VALUE =

@@ -11,7 +11,6 @@ import io.quorate.e2e.framework.Members;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.util.ArrayList;
@@ -19,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Tests the v2 API on a follower and with client certificates, using curl. */
-@Timeout(300)
+@Tag("ci")
 final class V2ClusterIT {
     @RegisterExtension final Members members = Members.perTest();
 

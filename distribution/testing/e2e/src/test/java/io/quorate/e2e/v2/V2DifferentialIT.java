@@ -10,17 +10,18 @@ import io.quorate.e2e.framework.RawHttpConnection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.EOFException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,8 +31,7 @@ import java.util.regex.Pattern;
  *
  * <p>{@code -Dseed=N} replays a run, and {@code -Dv2.requests=N} sets its length.
  */
-@Timeout(3600)
-@Tag("slow")
+@Tag("ci")
 final class V2DifferentialIT {
     private static final int REQUESTS = Integer.getInteger("v2.requests", 4000);
     private static final int REQUESTS_PER_STATE_CHECK = 250;
@@ -60,6 +60,7 @@ final class V2DifferentialIT {
     private Server etcd;
     private Server quorate;
     private long lastIndex;
+    private Duration longestExchange = Duration.ZERO;
 
     /** A server and a connection to it. */
     private static final class Server {
@@ -203,12 +204,22 @@ final class V2DifferentialIT {
     }
 
     private V2Response sendAndCompare(V2Request request) throws IOException {
+        return sendAndCompare(request, UnaryOperator.identity());
+    }
+
+    private V2Response sendAndCompare(V2Request request, UnaryOperator<V2Response> mask)
+            throws IOException {
+        long startNanos = System.nanoTime();
         etcd.send(request);
         quorate.send(request);
-        V2Response expected = etcd.receive(request);
-        V2Response actual = quorate.receive(request);
+        V2Response expected = mask.apply(etcd.receive(request));
+        V2Response actual = mask.apply(quorate.receive(request));
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        if (elapsed.compareTo(longestExchange) > 0) longestExchange = elapsed;
         recordExchange(request, expected.text());
-        if (!actual.matches(expected)) recordDifference(expected.toString(), actual.toString());
+        if (!actual.matches(expected, longestExchange)) {
+            recordDifference(expected.toString(), actual.toString());
+        }
         generator.recordResponse(request, expected);
         lastIndex = Math.max(lastIndex, expected.modifiedIndex());
         return expected;
@@ -297,7 +308,7 @@ final class V2DifferentialIT {
             List<V2Response> actual = awaitNormalizedEvents(watch.request, watch.quorateWatch);
             boolean eventsMatch = expected.size() == actual.size();
             for (int i = 0; eventsMatch && i < expected.size(); i++) {
-                eventsMatch = expected.get(i).matches(actual.get(i));
+                eventsMatch = expected.get(i).matches(actual.get(i), longestExchange);
             }
             if (!eventsMatch) {
                 recordExchange(watch.request, "");
@@ -331,13 +342,32 @@ final class V2DifferentialIT {
     }
 
     /** Lets a key and then a directory expire, with no other activity. */
-    private void compareExpiry() throws IOException {
+    private void compareExpiry() throws Exception {
         sendAndCompare(V2Request.delete("/a", "recursive=true"));
         sendAndCompare(V2Request.put("/a/b/c", "value=1"));
-        sendAndCompare(V2Request.put("/a/f", "value=1&ttl=1"));
-        sendAndCompare(
-                V2Request.get("/a", "recursive=true&wait=true&waitIndex=" + (lastIndex + 1)));
-        sendAndCompare(V2Request.put("/a/b", "dir=true&prevExist=true&ttl=1"));
-        sendAndCompare(V2Request.get("/a/b/c", "wait=true&waitIndex=" + (lastIndex + 1)));
+        compareExpiry(
+                V2Request.get("/a", "recursive=true&wait=true&waitIndex=" + (lastIndex + 2)),
+                V2Request.put("/a/f", "value=1&ttl=1"));
+        compareExpiry(
+                V2Request.get("/a/b/c", "wait=true"),
+                V2Request.put("/a/b", "dir=true&prevExist=true&ttl=1"));
+    }
+
+    /** Registers the watch before the write, so that it cannot miss the expiry. */
+    private void compareExpiry(V2Request watch, V2Request write) throws Exception {
+        try (var etcdWatch = new V2Watch(etcd.member, watch, endMarker("/a"));
+                var quorateWatch = new V2Watch(quorate.member, watch, endMarker("/a"))) {
+            if (!etcdWatch.statusAndIndex.equals(quorateWatch.statusAndIndex)) {
+                recordDifference(etcdWatch.statusAndIndex, quorateWatch.statusAndIndex);
+            }
+            sendAndCompare(write, V2Response::withoutTtls);
+            V2Response expected = awaitNormalizedEvents(watch, etcdWatch).getFirst().withoutTtls();
+            V2Response actual = awaitNormalizedEvents(watch, quorateWatch).getFirst().withoutTtls();
+            recordExchange(watch, etcdWatch.statusAndIndex + " " + expected.text());
+            if (!actual.matches(expected, longestExchange)) {
+                recordDifference(expected.toString(), actual.toString());
+            }
+            lastIndex = expected.modifiedIndex();
+        }
     }
 }

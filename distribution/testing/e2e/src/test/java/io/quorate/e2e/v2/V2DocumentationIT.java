@@ -11,7 +11,6 @@ import io.quorate.e2e.framework.SessionScript;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,7 +30,7 @@ import java.util.regex.Pattern;
  * Runs the v2 examples from etcd's documentation and from docs/reference/v2-api.md, using curl and
  * etcdctl 3.4.
  */
-@Timeout(180)
+@Tag("ci")
 final class V2DocumentationIT {
     private static final Path GUIDE = Path.of("../../../docs/reference/v2-api.md");
     private static final Pattern CONSOLE_BLOCK = Pattern.compile("(?ms)^```console\\n(.*?)^```$");
@@ -111,8 +110,11 @@ final class V2DocumentationIT {
         String commandLine =
                 line.replace("127.0.0.1:2379", member.endpoint())
                         .replace("localhost:2379", member.endpoint());
-        // Suppress curl's progress meter.
-        String silentCommandLine = commandLine.replaceFirst("^curl ", "curl -s ");
+        // Suppress curl's progress meter, and lengthen etcdctl's timeouts.
+        String silentCommandLine =
+                commandLine
+                        .replaceFirst("^curl ", "curl -s ")
+                        .replaceFirst("^etcdctl ", "etcdctl --timeout=60s --total-timeout=60s ");
         Exec.Result result = Exec.run(List.of("sh", "-c", silentCommandLine), environment, "");
         return new Exec.Result(
                 result.exitCode(),

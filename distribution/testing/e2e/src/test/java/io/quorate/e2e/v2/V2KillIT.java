@@ -10,7 +10,6 @@ import io.quorate.e2e.framework.RawHttpConnection;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -30,8 +29,7 @@ import java.util.stream.Stream;
  * acknowledged write may be lost, and all members, on different storage plugins, must end with the
  * same data.
  */
-@Timeout(300)
-@Tag("slow")
+@Tag("ci")
 final class V2KillIT {
     private static final int WRITERS = 4;
     private static final int KEYS = 20;

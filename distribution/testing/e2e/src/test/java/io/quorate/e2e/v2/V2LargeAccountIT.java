@@ -8,8 +8,8 @@ import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Imports v2 accounts from etcd 3.4 that are too large to parse in a limit of 256 MiB. */
-@Timeout(300)
+@Tag("ci")
 final class V2LargeAccountIT {
     private static final String ROLE =
             "{\"role\":\"%s\",\"permissions\":{\"kv\":{\"read\":[%s],\"write\":[]}}}";

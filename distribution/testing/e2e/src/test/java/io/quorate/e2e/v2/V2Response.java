@@ -59,18 +59,31 @@ record V2Response(String text, List<Instant> expirations, List<Long> ttls) {
         return index.find() ? Long.parseLong(index.group(1)) : 0;
     }
 
-    boolean matches(V2Response other) {
+    /** Removes the TTLs, which a server may omit once the node is due to expire. */
+    V2Response withoutTtls() {
+        return new V2Response(text.replace(",\"ttl\":N", ""), expirations, List.of());
+    }
+
+    /**
+     * Compares the responses of two servers.
+     *
+     * @param skew the longest time between the two servers' handling of one request, by which both
+     *     a write and a later read can shift a TTL
+     */
+    boolean matches(V2Response other, Duration skew) {
+        long ttlTolerance = 1 + skew.multipliedBy(2).toSeconds();
         return text.equals(other.text)
                 && expirations.size() == other.expirations.size()
                 && ttls.size() == other.ttls.size()
-                && zip(expirations, other.expirations).allMatch(V2Response::isWithinClockTolerance)
+                && zip(expirations, other.expirations).allMatch(pair -> isWithin(pair, skew))
                 && zip(ttls, other.ttls)
-                        .allMatch(pair -> Math.abs(pair.getFirst() - pair.getLast()) <= 1);
+                        .allMatch(
+                                pair -> Math.abs(pair.getFirst() - pair.getLast()) <= ttlTolerance);
     }
 
-    private static boolean isWithinClockTolerance(List<Instant> pair) {
+    private static boolean isWithin(List<Instant> pair, Duration skew) {
         Duration difference = Duration.between(pair.getFirst(), pair.getLast()).abs();
-        return difference.compareTo(CLOCK_TOLERANCE) <= 0;
+        return difference.compareTo(CLOCK_TOLERANCE.plus(skew)) <= 0;
     }
 
     private static <T> java.util.stream.Stream<List<T>> zip(List<T> left, List<T> right) {

@@ -34,6 +34,7 @@ import java.util.Random;
  * Runs the same watches over the same writes on Quorate and etcd. All responses must be equal
  * except for the Raft term. {@code -Dseed=N} replays the random watches.
  */
+@Tag("ci")
 final class WatchDifferentialIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
     private static final int WRITES = Integer.getInteger("writes", 400);

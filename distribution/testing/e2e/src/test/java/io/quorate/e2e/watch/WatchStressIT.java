@@ -31,7 +31,6 @@ import io.quorate.engine.checker.WatchValidator.Change;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 import java.io.IOException;
@@ -58,7 +57,7 @@ import java.util.stream.Stream;
  * -Dkills=N}, {@code -Dwrites=N} (per writer and incarnation) and {@code -Dwatchers=N} make the run
  * longer.
  */
-@Timeout(900)
+@Tag("ci")
 final class WatchStressIT {
     private static final int KILLS = Integer.getInteger("kills", 2);
     private static final int WRITES = Integer.getInteger("writes", 250);

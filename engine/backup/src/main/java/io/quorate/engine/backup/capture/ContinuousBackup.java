@@ -26,7 +26,6 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
     private static final Duration STORE_TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
     // An object exists in up to five copies while it is encoded.
     private static final int OBJECTS_PER_AUXILIARY_SHARE = 5;
@@ -143,7 +142,8 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
     public void close() {
         stopRequested.countDown();
         if (!started) threads.shutdown();
-        boolean interrupted = awaitThreads(STOP_TIMEOUT.toNanos());
+        Duration flushTimeout = Duration.ofSeconds(Long.getLong("quorate.backup.flush.seconds", 2));
+        boolean interrupted = awaitThreads(flushTimeout.toNanos());
         store.close();
         // ExecutorService.close would pass an interrupt on to the threads.
         while (!threads.isTerminated()) interrupted |= awaitThreads(Long.MAX_VALUE);

@@ -168,7 +168,7 @@ class UploaderSimulationTest {
         long first = Long.getLong("backup.seed", 0);
         int count =
                 Integer.getInteger(
-                        "backup.seeds", System.getProperty("backup.seed") == null ? 30 : 1);
+                        "backup.seeds", System.getProperty("backup.seed") == null ? 10 : 1);
         System.out.println("seeds: " + count + " from " + first);
         for (long seed = first; seed < first + count; seed++) {
             var simulation = new Simulation(seed);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
@@ -15,6 +14,7 @@ import io.quorate.api.tls.ChannelSocket;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsPolicy;
 import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.FreePorts;
 import io.quorate.engine.server.config.ServerConfig;
@@ -86,9 +86,10 @@ final class ServerTlsIT {
         for (String name : List.copyOf(peerUrlsByName.keySet())) start(name, false, transport);
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
         try (Client client = connect("a", servers.get(0))) {
-            client.kv().put("key", "value");
+            ClusterTestBase.retryChange(() -> client.kv().put("key", "value"));
             peerUrlsByName.put("d", reserveUrl("https"));
-            client.cluster().add(List.of(peerUrlsByName.get("d").text()), true);
+            List<String> urls = List.of(peerUrlsByName.get("d").text());
+            ClusterTestBase.retryChange(() -> client.cluster().add(urls, true));
         }
         // The joining member also fetches the member list over TLS.
         EtcdServer joinedMember = start("d", true, transport);
@@ -202,20 +203,8 @@ final class ServerTlsIT {
         List<String> names = List.of("a", "b", "c");
         int followerIndex =
                 servers.get(0).node().leader() == servers.get(0).node().memberId() ? 1 : 0;
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         try (Client client = connect(names.get(followerIndex), servers.get(followerIndex))) {
-            while (true) {
-                try {
-                    client.cluster().promote(learnerId);
-                    return;
-                } catch (StatusRuntimeException e) {
-                    String notReadyError =
-                            "etcdserver: can only promote a learner member which is in sync with"
-                                    + " leader";
-                    boolean retryable = notReadyError.equals(e.getStatus().getDescription());
-                    if (!retryable || System.nanoTime() - deadline > 0) throw e;
-                }
-            }
+            ClusterTestBase.retryChange(() -> client.cluster().promote(learnerId));
         }
     }
 

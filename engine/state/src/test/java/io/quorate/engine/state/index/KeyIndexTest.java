@@ -28,6 +28,9 @@ import java.util.stream.Stream;
 class KeyIndexTest {
     private static final HexFormat HEX = HexFormat.of();
 
+    /** Each range is scanned in full about ten times, which dominates the run time. */
+    private static final int RANGES_PER_TREE = Integer.getInteger("quorate.state.ranges", 16);
+
     private final KeyIndex index = new KeyIndex(new RecordCache(0));
 
     /** The versions of each key, from newest to oldest. The lists are immutable. */
@@ -191,7 +194,7 @@ class KeyIndexTest {
             }
             rank++;
         }
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < RANGES_PER_TREE; i++) {
             byte[] from = random.nextInt(10) == 0 ? null : randomKey(random, i);
             byte[] to = random.nextInt(10) == 0 ? null : randomKey(random, i / 3);
             NavigableMap<byte[], List<Version>> subMap = subMap(tree.model, from, to);

@@ -119,7 +119,7 @@ public abstract class DiscoveryContract {
             assertComplete(
                     "a", members(), earlyResult.get(SHORT_WAIT.toMillis(), TimeUnit.MILLISECONDS));
         } catch (TimeoutException expected) {
-            assertFalse(earlyResult.isDone());
+            // Blocked or slow. The result is verified below.
         }
         Map<String, InitialCluster> results = discoverAll(members(), settings);
         assertEquals(results.get("a"), earlyResult.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));

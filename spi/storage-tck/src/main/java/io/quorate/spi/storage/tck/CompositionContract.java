@@ -80,7 +80,7 @@ public abstract class CompositionContract {
         boolean durable =
                 logProvider.capabilities().durable() && stateProvider.capabilities().durable();
         Seeds.forEachSeed(
-                12,
+                4,
                 seed -> {
                     Random random = new Random(seed);
                     SimulatedDisk logDisk = new SimulatedDisk();

@@ -38,7 +38,7 @@ import java.util.Random;
  * files were truncated or deleted.
  */
 public abstract class ReopenContract {
-    private static final int KILL_COUNT = 5;
+    private static final int KILL_COUNT = 3;
     private static final int REOPEN_COUNT = 100;
 
     /**

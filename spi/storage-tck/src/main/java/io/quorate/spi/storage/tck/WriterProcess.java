@@ -64,7 +64,11 @@ final class WriterProcess {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         String heapOption = "-Xmx" + heapMib + "m";
         command.addAll(
-                List.of(heapOption, "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED"));
+                List.of(
+                        heapOption,
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
+                        "--enable-native-access=ALL-UNNAMED"));
         command.addAll(List.of("-cp", classPath(), WriterProcess.class.getName()));
         command.addAll(List.of(provider.getClass().getName(), part, directory.toString()));
         settings.forEach((key, value) -> command.add(key + "=" + value));

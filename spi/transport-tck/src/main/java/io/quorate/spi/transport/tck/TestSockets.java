@@ -45,10 +45,11 @@ final class TestSockets {
         }
     }
 
-    static InetSocketAddress freeAddress() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return (InetSocketAddress) socket.getLocalSocketAddress();
-        }
+    /** Returns a socket whose local port refuses connections and is taken until it is closed. */
+    static Socket reservePort() throws IOException {
+        Socket socket = new Socket();
+        socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        return socket;
     }
 
     static String url(InetSocketAddress address) {

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** Waits for deliveries, callbacks and failures, and fails the test if they do not occur. */
 final class TransportAssertions {
@@ -49,6 +50,15 @@ final class TransportAssertions {
         T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(next, "timed out waiting for a callback");
         return next;
+    }
+
+    /** Waits for state that a transport may update after it has delivered a message. */
+    static void awaitTrue(BooleanSupplier condition, String message) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        while (!condition.getAsBoolean()) {
+            assertTrue(System.nanoTime() - deadline < 0, message);
+            Thread.yield();
+        }
     }
 
     static void assertSnapshotFails(

@@ -1,7 +1,7 @@
 package io.quorate.spi.transport.tck;
 
-import static io.quorate.spi.transport.tck.TestSockets.freeAddress;
 import static io.quorate.spi.transport.tck.TestSockets.isClosedByPeer;
+import static io.quorate.spi.transport.tck.TestSockets.reservePort;
 import static io.quorate.spi.transport.tck.TestSockets.respondWithBadRequest;
 import static io.quorate.spi.transport.tck.TestSockets.url;
 import static io.quorate.spi.transport.tck.TestSockets.write;
@@ -10,6 +10,7 @@ import static io.quorate.spi.transport.tck.TransportAssertions.assertMessageCont
 import static io.quorate.spi.transport.tck.TransportAssertions.assertSnapshotFails;
 import static io.quorate.spi.transport.tck.TransportAssertions.await;
 import static io.quorate.spi.transport.tck.TransportAssertions.awaitNext;
+import static io.quorate.spi.transport.tck.TransportAssertions.awaitTrue;
 import static io.quorate.spi.transport.tck.TransportAssertions.encode;
 import static io.quorate.spi.transport.tck.TransportAssertions.exchangeMessages;
 import static io.quorate.spi.transport.tck.TransportAssertions.sendUntilDelivered;
@@ -135,8 +136,8 @@ public abstract class TransportContract {
             assertEquals(1, received.from());
             assertArrayEquals(message, received.body());
         }
-        assertTrue(a.sentBytes.get() >= 8 << 20, "sent bytes must be counted");
-        assertTrue(b.receivedBytes.get() >= 8 << 20, "received bytes must be counted");
+        awaitTrue(() -> a.sentBytes.get() >= 8 << 20, "sent bytes must be counted");
+        awaitTrue(() -> b.receivedBytes.get() >= 8 << 20, "received bytes must be counted");
     }
 
     @Test
@@ -147,8 +148,8 @@ public abstract class TransportContract {
         b.transport.putPeer(a.asPeer());
         sendUntilDelivered(a, b, new byte[] {1});
         sendUntilDelivered(b, a, new byte[] {2});
-        assertTrue(a.transport.connectedSince(2).isPresent());
-        assertTrue(b.transport.connectedSince(1).isPresent());
+        awaitTrue(() -> a.transport.connectedSince(2).isPresent(), "a must be connected");
+        awaitTrue(() -> b.transport.connectedSince(1).isPresent(), "b must be connected");
     }
 
     @Test
@@ -186,12 +187,15 @@ public abstract class TransportContract {
     @Test
     void deliveryStartsOncePeerIsListening() throws Exception {
         TestPeer a = openPeer(1);
-        InetSocketAddress unboundAddress = freeAddress();
-        a.transport.putPeer(new Peer(2, List.of(url(unboundAddress))));
+        Socket reservation = reservePort();
+        resources.add(reservation);
+        var address = (InetSocketAddress) reservation.getLocalSocketAddress();
+        a.transport.putPeer(new Peer(2, List.of(url(address))));
         a.transport.send(2, new byte[] {1});
         assertEquals(2, awaitNext(a.unreachableIds));
         TestPeer b = openPeer(2);
-        FaultyLink link = openLinkAt(unboundAddress, b);
+        reservation.close();
+        FaultyLink link = openLinkAt(address, b);
         assertNotNull(link);
         sendUntilDelivered(a, b, new byte[] {2});
     }
@@ -222,7 +226,7 @@ public abstract class TransportContract {
         assertTrue(a.transport.connectedSince(2).isEmpty());
         link.up();
         sendUntilDelivered(a, b, encode(2));
-        assertTrue(a.transport.connectedSince(2).isPresent());
+        awaitTrue(() -> a.transport.connectedSince(2).isPresent(), "a must be connected");
     }
 
     @Test
@@ -486,8 +490,10 @@ public abstract class TransportContract {
     void failsOverToNextUrl() throws Exception {
         TestPeer a = openPeer(1);
         TestPeer b = openPeer(2);
+        Socket reservation = reservePort();
+        resources.add(reservation);
         List<String> urls = new ArrayList<>();
-        urls.add(url(freeAddress()));
+        urls.add(url((InetSocketAddress) reservation.getLocalSocketAddress()));
         urls.addAll(b.asPeer().urls());
         a.transport.putPeer(new Peer(2, urls));
         sendUntilDelivered(a, b, encode(1));
@@ -551,8 +557,8 @@ public abstract class TransportContract {
 
     @Test
     void snapshotTransferDoesNotBlockMessages() throws Exception {
-        TestPeer a = openPeer(1);
-        TestPeer b = openPeer(2);
+        TestPeer a = openPatientPeer(Options.of(1));
+        TestPeer b = openPatientPeer(Options.of(2));
         a.transport.putPeer(b.asPeer());
         sendUntilDelivered(a, b, encode(1));
         CountDownLatch firstPartWritten = new CountDownLatch(1);
@@ -580,8 +586,8 @@ public abstract class TransportContract {
 
     @Test
     void snapshotIsWrittenOnAPlatformThread() throws Exception {
-        TestPeer a = openPeer(1);
-        TestPeer b = openPeer(2);
+        TestPeer a = openPatientPeer(Options.of(1));
+        TestPeer b = openPatientPeer(Options.of(2));
         a.transport.putPeer(b.asPeer());
         CompletableFuture<Thread> writer = new CompletableFuture<>();
         var body = new TestSnapshotBody(out -> writer.complete(Thread.currentThread()));
@@ -591,8 +597,8 @@ public abstract class TransportContract {
 
     @Test
     void emptySnapshotArrives() throws Exception {
-        TestPeer a = openPeer(1);
-        TestPeer b = openPeer(2);
+        TestPeer a = openPatientPeer(Options.of(1));
+        TestPeer b = openPatientPeer(Options.of(2));
         a.transport.putPeer(b.asPeer());
         a.transport
                 .sendSnapshot(2, new byte[0], new TestSnapshotBody(out -> {}))
@@ -602,8 +608,8 @@ public abstract class TransportContract {
 
     @Test
     void snapshotIsDiscardedWhenSenderFails() throws Exception {
-        TestPeer a = openPeer(1);
-        TestPeer b = openPeer(2);
+        TestPeer a = openPatientPeer(Options.of(1));
+        TestPeer b = openPatientPeer(Options.of(2));
         a.transport.putPeer(b.asPeer());
         TestSnapshotBody body =
                 new TestSnapshotBody(out -> {
@@ -618,8 +624,8 @@ public abstract class TransportContract {
 
     @Test
     void snapshotFailsWhenReceiverRejectsIt() throws Exception {
-        TestPeer a = openPeer(1);
-        TestPeer b = openPeer(2);
+        TestPeer a = openPatientPeer(Options.of(1));
+        TestPeer b = openPatientPeer(Options.of(2));
         b.setSnapshotReader(in -> {
             throw new IOException("no space left");
         });
@@ -694,8 +700,8 @@ public abstract class TransportContract {
     void messagesAndSnapshotsAreDeliveredOverTls(@TempDir Path directory) throws Exception {
         assumeTrue(supportsTls());
         TestKeyPair keyPair = TestKeyPair.generate(directory, "all");
-        TestPeer a = openPeer(Options.of(1).with(keyPair.createTlsConfig(true, keyPair)));
-        TestPeer b = openPeer(Options.of(2).with(keyPair.createTlsConfig(true, keyPair)));
+        TestPeer a = openPatientPeer(Options.of(1).with(keyPair.createTlsConfig(true, keyPair)));
+        TestPeer b = openPatientPeer(Options.of(2).with(keyPair.createTlsConfig(true, keyPair)));
         a.transport.putPeer(b.asPeer());
         b.transport.putPeer(a.asPeer());
         byte[] largePayload = randomBytes(4 << 20);
@@ -751,7 +757,7 @@ public abstract class TransportContract {
     void httpRequestOnPeerAddressReachesFallback() throws Exception {
         assumeTrue(usesTcp());
         TestPeer a =
-                openPeer(
+                openPatientPeer(
                         Options.of(1)
                                 .with((in, out) -> {
                                     byte[] requestPrefix = in.readNBytes(14);
@@ -850,6 +856,11 @@ public abstract class TransportContract {
         TestPeer peer = TestPeer.open(options, provider(), settings);
         resources.add(peer);
         return peer;
+    }
+
+    /** Opens a peer with the default timeouts, for a transfer that fails if one expires. */
+    private TestPeer openPatientPeer(Options options) {
+        return openPeer(options, Map.of());
     }
 
     private FaultyLink openLink(TestPeer to) {

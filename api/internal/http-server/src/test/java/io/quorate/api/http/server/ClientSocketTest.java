@@ -41,7 +41,7 @@ final class ClientSocketTest {
                     var _ = clients.submit(() -> flood(client));
                     var _ = readers.submit(() -> process(socket, reading));
                 }
-                assertTrue(reading.await(20, TimeUnit.SECONDS), "a reader was starved");
+                assertTrue(reading.await(1, TimeUnit.MINUTES), "a reader was starved");
             } finally {
                 for (SocketChannel channel : channels) channel.close();
             }

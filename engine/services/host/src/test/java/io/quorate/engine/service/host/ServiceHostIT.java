@@ -41,6 +41,7 @@ import io.quorate.spi.service.StoreException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,7 +75,7 @@ import java.util.function.IntConsumer;
 /** Runs {@link ProbePlugin} in a member that has auth enabled. */
 @Timeout(120)
 class ServiceHostIT {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(25);
     private static final Map<String, String> TOKENS = new HashMap<>();
 
     private static EtcdServer server;
@@ -88,10 +89,14 @@ class ServiceHostIT {
 
     @BeforeAll
     static void startMember(@TempDir Path directory) throws Exception {
+        start(directory, LONG_TIMEOUT);
+    }
+
+    private static void start(Path directory, Duration timeout) throws Exception {
         try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = probe.getLocalPort();
         }
-        server = EtcdServer.start(config(directory, port, Map.of()));
+        server = EtcdServer.start(config(directory, port, Map.of(), timeout));
         server.ready().get(60, TimeUnit.SECONDS);
         clientPort =
                 NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())
@@ -132,7 +137,7 @@ class ServiceHostIT {
     }
 
     private static ServerConfig config(
-            Path directory, int extensionPort, Map<String, String> settings) {
+            Path directory, int extensionPort, Map<String, String> settings, Duration timeout) {
         List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
         List<MemberUrl> advertised = MemberUrl.parseList("http://127.0.0.1:2380");
         var base =
@@ -150,7 +155,7 @@ class ServiceHostIT {
                 new ServicePluginConfig(
                         List.of(MemberUrl.of("http", "127.0.0.1", extensionPort)),
                         Map.of("probe", settings),
-                        TIMEOUT);
+                        timeout);
         var http =
                 new ServerConfig.Http(
                         Set.of(),
@@ -369,42 +374,53 @@ class ServiceHostIT {
                         .getDescription());
     }
 
-    /** The cases run concurrently, because each one waits for a timeout. */
-    @Test
-    void hungPluginsAndStalledClientsTimeOutButQuietWatchesDoNot() throws Exception {
-        ManagedChannel quietChannel = connect();
-        Iterator<String> quiet =
-                ClientCalls.blockingServerStreamingCall(
-                        as("alice", quietChannel),
-                        ProbePlugin.STREAM,
-                        CallOptions.DEFAULT,
-                        "watch alice/quiet 0");
-        assertEquals("watching", quiet.next());
-        String stalledBody =
-                "POST /probe/run HTTP/1.1\r\nHost: a\r\nAuthorization: "
-                        + TOKENS.get("alice")
-                        + "\r\nContent-Length: 9\r\n\r\nus";
-        inParallel(
-                5,
-                index -> {
-                    switch (index) {
-                        case 0 ->
-                                assertFails(
-                                        Status.Code.DEADLINE_EXCEEDED, () -> grpc("alice", "hang"));
-                        case 1 ->
-                                assertFails(
-                                        Status.Code.DEADLINE_EXCEEDED,
-                                        () -> grpc("alice", "silent"));
-                        case 2 ->
-                                assertEquals(
-                                        "504 service plugin \"probe\" timed out",
-                                        rest("alice", "hang"));
-                        case 3 -> exchange(stalledBody);
-                        default -> exchange("");
-                    }
-                });
-        grpc("alice", "put alice/quiet user");
-        assertEquals("alice", quiet.next());
+    /** Runs after the other tests, on a new member. */
+    @Nested
+    class WithShortTimeout {
+        @BeforeAll
+        static void replaceMember(@TempDir Path directory) throws Exception {
+            stopMember();
+            start(directory, Duration.ofSeconds(3));
+        }
+
+        /** The cases run concurrently, because each one waits for a timeout. */
+        @Test
+        void hungPluginsAndStalledClientsTimeOutButQuietWatchesDoNot() throws Exception {
+            ManagedChannel quietChannel = connect();
+            Iterator<String> quiet =
+                    ClientCalls.blockingServerStreamingCall(
+                            as("alice", quietChannel),
+                            ProbePlugin.STREAM,
+                            CallOptions.DEFAULT,
+                            "watch alice/quiet 0");
+            assertEquals("watching", quiet.next());
+            String stalledBody =
+                    "POST /probe/run HTTP/1.1\r\nHost: a\r\nAuthorization: "
+                            + TOKENS.get("alice")
+                            + "\r\nContent-Length: 9\r\n\r\nus";
+            inParallel(
+                    5,
+                    index -> {
+                        switch (index) {
+                            case 0 ->
+                                    assertFails(
+                                            Status.Code.DEADLINE_EXCEEDED,
+                                            () -> grpc("alice", "hang"));
+                            case 1 ->
+                                    assertFails(
+                                            Status.Code.DEADLINE_EXCEEDED,
+                                            () -> grpc("alice", "silent"));
+                            case 2 ->
+                                    assertEquals(
+                                            "504 service plugin \"probe\" timed out",
+                                            rest("alice", "hang"));
+                            case 3 -> exchange(stalledBody);
+                            default -> exchange("");
+                        }
+                    });
+            grpc("alice", "put alice/quiet user");
+            assertEquals("alice", quiet.next());
+        }
     }
 
     /** Sends text, and returns what the server sends until it closes the connection. */
@@ -594,10 +610,8 @@ class ServiceHostIT {
 
     @Test
     void unknownSettingFailsTheStartBeforeDataIsWritten(@TempDir Path directory) {
-        var error =
-                assertThrows(
-                        ConfigException.class,
-                        () -> EtcdServer.start(config(directory, 0, Map.of("colour", "red"))));
+        ServerConfig config = config(directory, 0, Map.of("colour", "red"), LONG_TIMEOUT);
+        var error = assertThrows(ConfigException.class, () -> EtcdServer.start(config));
         assertTrue(
                 error.getMessage().startsWith("service probe has no setting \"colour\""),
                 error.getMessage());

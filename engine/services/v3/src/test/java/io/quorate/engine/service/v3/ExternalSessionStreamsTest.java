@@ -57,7 +57,8 @@ class ExternalSessionStreamsTest {
                         Duration.ofMinutes(1),
                         Duration.ofHours(1),
                         1 << 20,
-                        InstantSource.system(),
+                        // Accepts short-lived credentials however long their verification takes.
+                        InstantSource.fixed(Instant.now()),
                         System::nanoTime);
         server.node.authentication().delegateTo(plugins);
         server.node.propose(new Command.ClusterVersion("3.7.0", OptionalInt.of(3))).join();

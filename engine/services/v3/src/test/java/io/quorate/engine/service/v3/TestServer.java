@@ -14,6 +14,8 @@ import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
@@ -22,12 +24,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** An in-memory member whose services are hosted by grpc-java, with client stubs. */
 public final class TestServer implements AutoCloseable {
@@ -46,6 +50,7 @@ public final class TestServer implements AutoCloseable {
     final HealthGrpc.HealthBlockingStub health;
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final AtomicLong skippedNanos = new AtomicLong();
     private final Server server;
 
     public TestServer(ServiceSettings settings) {
@@ -58,14 +63,22 @@ public final class TestServer implements AutoCloseable {
 
     public TestServer(ServiceSettings settings, RequestPolicies policies, Optional<Tracer> tracer) {
         MemoryStorageProvider storage = new MemoryStorageProvider();
+        NodeRuntime system = NodeRuntime.system();
         node =
                 Node.start(
                         NodeConfig.singleMember(
                                 "default", List.of(CLIENT_URL), List.of(PEER_URL), "etcd-cluster"),
+                        ClusterSettings.STANDALONE,
                         storage.openLog(new InMemoryStorageEnv()),
                         storage.openState(new InMemoryStorageEnv()),
                         metrics,
-                        failure::complete);
+                        failure::complete,
+                        new NodeRuntime(
+                                () -> System.nanoTime() + skippedNanos.get(),
+                                system.wallClock(),
+                                system.ticker(),
+                                system.random(),
+                                system.workers()));
         node.ready().orTimeout(60, TimeUnit.SECONDS).join();
         services = V3Services.create(node, settings, policies, tracer, metrics);
         server = startGrpcServer(services, executor);
@@ -97,6 +110,11 @@ public final class TestServer implements AutoCloseable {
                 .usePlaintext()
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .build();
+    }
+
+    /** Advances the member's monotonic clock. Requests in progress may time out. */
+    public void advanceClock(Duration duration) {
+        skippedNanos.addAndGet(duration.toNanos());
     }
 
     /** Returns the metrics in the Prometheus text format. */

@@ -263,12 +263,15 @@ abstract class GrpcConformanceContract {
     void expiredDeadlineCancelsHandler() throws Exception {
         // Establishes the connection before the deadline starts.
         call("hello");
-        var call =
-                callAsync(
-                        ConformanceService.EXECUTE,
-                        "hang",
-                        CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.SECONDS));
-        assertEquals(Status.Code.DEADLINE_EXCEEDED, awaitFailure(call).getStatus().getCode());
+        // Repeats the call if its deadline expires before the handler starts.
+        do {
+            var call =
+                    callAsync(
+                            ConformanceService.EXECUTE,
+                            "hang",
+                            CallOptions.DEFAULT.withDeadlineAfter(500, TimeUnit.MILLISECONDS));
+            assertEquals(Status.Code.DEADLINE_EXCEEDED, awaitFailure(call).getStatus().getCode());
+        } while (!service.events.contains("hanging"));
         awaitEvent("cancelled");
         assertConnectionSurvived();
     }

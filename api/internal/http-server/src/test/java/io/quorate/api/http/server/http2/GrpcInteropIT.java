@@ -9,11 +9,13 @@ import io.quorate.api.http.grpc.server.GrpcServerSettings;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Stream;
@@ -23,6 +25,7 @@ import java.util.stream.Stream;
  * and test service, against Quorate's server.
  */
 @Timeout(120)
+@Tag("ci")
 final class GrpcInteropIT {
     /** One interoperability test case. */
     private interface InteropCase {
@@ -96,11 +99,8 @@ final class GrpcInteropIT {
         executor.shutdownNow();
     }
 
-    @TestFactory
-    Stream<DynamicTest> interopCases() {
-        return CASES.entrySet().stream()
-                .sorted(Map.Entry.comparingByKey())
-                .map(c -> DynamicTest.dynamicTest(c.getKey(), () -> run(c.getValue())));
+    static Stream<String> caseNames() {
+        return CASES.keySet().stream().sorted();
     }
 
     /**
@@ -108,10 +108,12 @@ final class GrpcInteropIT {
      * expect the error message of the client's timer, but the server enforces the same deadline, so
      * the two timers race.
      */
-    private static void run(InteropCase testCase) throws Exception {
+    @ParameterizedTest
+    @MethodSource("caseNames")
+    void interopCases(String name) throws Exception {
         for (int attempt = 1; ; attempt++) {
             try {
-                runOnce(testCase);
+                runOnce(Objects.requireNonNull(CASES.get(name)));
                 return;
             } catch (AssertionError e) {
                 boolean serverDeadlineFiredFirst =
@@ -139,6 +141,11 @@ final class GrpcInteropIT {
                     .usePlaintext()
                     .flowControlWindow(TEST_FLOW_CONTROL_WINDOW)
                     .maxInboundMessageSize(MAX_MESSAGE_SIZE);
+        }
+
+        @Override
+        protected int operationTimeoutMillis() {
+            return 60_000;
         }
 
         @Override

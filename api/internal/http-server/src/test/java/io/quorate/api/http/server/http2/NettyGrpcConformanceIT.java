@@ -4,6 +4,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 
+import org.junit.jupiter.api.Tag;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,6 +18,7 @@ import java.util.concurrent.TimeUnit;
  * Runs the conformance tests against grpc-java's server, to show that they require only standard
  * gRPC behavior.
  */
+@Tag("ci")
 final class NettyGrpcConformanceIT extends GrpcConformanceContract {
     @Override
     Server start(ConformanceService service, GrpcServerSettings settings) throws IOException {

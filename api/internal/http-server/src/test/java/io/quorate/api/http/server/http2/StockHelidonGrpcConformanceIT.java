@@ -2,6 +2,7 @@ package io.quorate.api.http.server.http2;
 
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,6 +17,7 @@ import java.util.Map;
  * -Dquorate.grpc.stock=all}, for example after upgrading Helidon.
  */
 @ExtendWith(StockHelidonGrpcConformanceIT.SkipKnownDefects.class)
+@Tag("ci")
 final class StockHelidonGrpcConformanceIT extends GrpcConformanceContract {
     private static final Map<String, String> KNOWN_FAILURES =
             Map.ofEntries(

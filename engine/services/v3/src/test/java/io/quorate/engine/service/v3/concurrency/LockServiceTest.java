@@ -35,6 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -198,10 +199,11 @@ class LockServiceTest {
     @Test
     @Tag("LK-05")
     void lockPassesToNextWaiterWhenHolderLeaseExpires() {
-        // Long enough to acquire the lock on a slow machine.
-        leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(5).build());
+        leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build());
         grantLease(2);
         getResult(lock("n", 1));
+        // The rest of the TTL elapses while the next request waits.
+        server.advanceClock(Duration.ofSeconds(59));
         assertEquals("n/2", getResult(lock("n", 2)).getKey().toStringUtf8());
     }
 

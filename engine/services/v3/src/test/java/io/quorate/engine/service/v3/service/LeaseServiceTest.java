@@ -32,6 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -162,12 +163,12 @@ class LeaseServiceTest {
     @Tag("LE-07")
     @Tag("SE-76")
     void streamStaysOpenAfterLeaseExpires() throws InterruptedException {
-        // Long enough for the put to complete on a slow machine.
-        grant(7, 5);
+        grant(7, 60);
         server.kv.put(put("k", "v").toBuilder().setLease(7).build());
         ResponseRecorder responses = new ResponseRecorder();
         StreamObserver<LeaseKeepAliveRequest> requests =
                 LeaseGrpc.newStub(server.channel).leaseKeepAlive(responses);
+        server.advanceClock(Duration.ofSeconds(60));
         while (server.kv.range(get("k")).getCount() > 0) {
             Thread.onSpinWait();
         }

@@ -247,6 +247,9 @@ class WatchServiceTest {
         client.expect("0 created @1");
         putAndAssertRevision("a", "1", 2);
         client.requestProgress();
+        // Requests are handled in order, so the progress request is handled before the next put.
+        client.createWatch("b");
+        client.expect("1 created @2");
         putAndAssertRevision("a", "2", 3);
         putAndAssertRevision("a", "3", 4);
         client.expect("0 @4: PUT a=3 4");

@@ -2,8 +2,8 @@ package io.quorate.api.common;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,16 +14,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
-import java.util.stream.Stream;
 
 /**
  * Compares {@link GoUrl} with Go's {@code net/url}, using a fixed list of URLs and random mutations
  * of them.
  */
 @Timeout(300)
-final class GoUrlTest {
+@Tag("ci")
+final class GoUrlIT {
     private static final long SEED = Long.getLong("url.seed", 1);
     private static final int MUTATION_COUNT = Integer.getInteger("url.mutations", 20_000);
 
@@ -59,19 +58,10 @@ final class GoUrlTest {
 
     @Test
     void parsesAndRejectsLikeGo(@TempDir Path directory) throws Exception {
-        Optional<Path> goExecutable =
-                Stream.concat(
-                                Stream.of(System.getenv("PATH").split(":")),
-                                Stream.of("/usr/local/go/bin"))
-                        .map(searchPath -> Path.of(searchPath, "go"))
-                        .filter(Files::isExecutable)
-                        .findFirst();
-        assumeTrue(goExecutable.isPresent(), "Go is not installed");
         List<String> urls = generateUrls();
         Path input = directory.resolve("urls");
-        Files.write(input, urls.stream().map(GoUrlTest::hex).toList());
-        ProcessBuilder goCommand =
-                new ProcessBuilder(goExecutable.get().toString(), "run", "src/test/go/urls.go");
+        Files.write(input, urls.stream().map(GoUrlIT::hex).toList());
+        ProcessBuilder goCommand = new ProcessBuilder("go", "run", "src/test/go/urls.go");
         goCommand.environment().put("GOTOOLCHAIN", "local");
         Process process = goCommand.redirectInput(input.toFile()).redirectErrorStream(true).start();
         List<String> lines = process.inputReader().lines().toList();

@@ -2,7 +2,6 @@ package io.quorate.api.tls.x509;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.api.tls.ClientSslContexts;
 import io.quorate.api.tls.TlsConfig;
@@ -32,7 +31,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -43,7 +41,7 @@ import javax.net.ssl.SSLSocket;
  * case runs in a handshake with this module and in one with Go.
  */
 @Timeout(300)
-final class CertificateCasesTest {
+final class CertificateCasesIT {
     private static final List<Case> CASES = CertificateCases.all();
 
     @TempDir static Path directory;
@@ -94,18 +92,11 @@ final class CertificateCasesTest {
 
     /** Validates the expected results in {@link CertificateCases} against Go itself. */
     @Test
+    @Tag("ci")
     void expectedVerdictsMatchGoImplementation() throws Exception {
-        Optional<Path> goExecutable =
-                Stream.concat(
-                                Stream.of(System.getenv("PATH").split(":")),
-                                Stream.of("/usr/local/go/bin"))
-                        .map(path -> Path.of(path, "go"))
-                        .filter(Files::isExecutable)
-                        .findFirst();
-        assumeTrue(goExecutable.isPresent(), "Go is not installed");
         ProcessBuilder processBuilder =
                 new ProcessBuilder(
-                        goExecutable.get().toString(),
+                        "go",
                         "run",
                         Path.of("src/test/go/verify.go").toAbsolutePath().toString(),
                         directory.toString());
