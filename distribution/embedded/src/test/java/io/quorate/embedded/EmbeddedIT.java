@@ -13,6 +13,7 @@ import io.quorate.api.client.Watch;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.WatchCreateRequest;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -36,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 @Timeout(180)
+@Tag("ci")
 class EmbeddedIT {
     private static Client connect(String endpoint) {
         Duration timeout = Duration.ofMinutes(1);

@@ -3,6 +3,7 @@ package io.quorate.api.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Compiles and runs the example in this module's README. */
 @Timeout(120)
+@Tag("ci")
 final class ReadmeIT {
     @TempDir Path dir;
 

@@ -17,6 +17,7 @@ import io.quorate.spi.storage.tck.ResourceContract;
 import io.quorate.spi.storage.tck.SnapshotInstallContract;
 import io.quorate.spi.storage.tck.StateStoreContract;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +42,7 @@ import java.util.regex.Pattern;
  * Verifies that the storage TCK can fail: each contract is run against a backend with a deliberate
  * bug, and must detect it.
  */
+@Tag("ci")
 class TckSensitivityIT {
     /**
      * A suite bound to a faulty backend, the test method that must fail, and a pattern for the

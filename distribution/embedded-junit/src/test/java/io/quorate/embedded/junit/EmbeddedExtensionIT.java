@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -29,6 +30,7 @@ import java.util.List;
 
 @Timeout(180)
 @ExtendWith(EmbeddedExtension.class)
+@Tag("ci")
 class EmbeddedExtensionIT {
     private static final ByteSequence KEY = ByteSequence.from("key", StandardCharsets.UTF_8);
 

@@ -15,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the bash completion script in a real bash against a fake tool. */
+@Tag("ci")
 final class CompletionScriptIT {
     @TempDir Path directory;
 

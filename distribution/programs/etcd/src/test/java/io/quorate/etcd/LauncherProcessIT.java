@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs the launcher in a separate JVM, on the module path of this test. */
 @Timeout(180)
+@Tag("ci")
 class LauncherProcessIT {
     @TempDir Path directory;
 

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
 @Timeout(120)
+@Tag("ci")
 final class ClusterIT {
     @Test
     @Tag("CS-01")

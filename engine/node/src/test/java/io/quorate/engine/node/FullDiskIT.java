@@ -40,6 +40,7 @@ import java.util.function.BooleanSupplier;
 /** Tests that a full disk blocks writes, and that writes resume when space is available again. */
 @Tag("T22")
 @Tag("EX-11")
+@Tag("ci")
 class FullDiskIT {
     private static final Path DIRECTORY = Path.of("/simulated/data");
 

@@ -37,6 +37,7 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +58,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * contains them.
  */
 @Timeout(120)
+@Tag("ci")
 final class PoisonEntryIT {
     private static final String LONG_NAME = "é".repeat(16_384) + "x";
     private static final StorageProvider FILE_STORAGE = new FileStorageProvider();

@@ -41,6 +41,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Tests members that lag so far behind that they need a snapshot. */
 @Timeout(120)
+@Tag("ci")
 final class SnapshotIT {
     /** A low checkpoint interval, so that a follower soon needs a snapshot. */
     private static final long SNAPSHOT_COUNT = 40;

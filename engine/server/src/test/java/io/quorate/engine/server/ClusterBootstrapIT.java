@@ -42,6 +42,7 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /** Tests bootstrapping and joining a cluster, and the errors when that fails. */
+@Tag("ci")
 final class ClusterBootstrapIT extends ClusterTestBase {
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "http2"})

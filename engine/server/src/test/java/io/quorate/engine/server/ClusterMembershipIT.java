@@ -43,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Tests adding, promoting, updating and removing members of a running cluster. */
+@Tag("ci")
 final class ClusterMembershipIT extends ClusterTestBase {
     @Test
     @Tag("RC-06")

@@ -17,6 +17,7 @@ import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.backup.BackupStore;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the uploader in a real member. Its decisions are tested by simulation in its module. */
+@Tag("ci")
 class ContinuousBackupIT extends ClusterTestBase {
     /** Compacts the log after every 20 entries, and keeps none for followers. */
     private static final ServerConfig.Raft EAGER_COMPACTION =

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** Tests the detection of a member whose data has diverged from the others'. */
+@Tag("ci")
 final class CorruptMemberIT extends ClusterTestBase {
     @Test
     @Tag("PE-03")

@@ -46,6 +46,7 @@ import java.util.logging.Logger;
 
 /** Tests complete in-process members on ephemeral ports. */
 @Timeout(120)
+@Tag("ci")
 class EtcdServerIT {
     private static final List<MemberUrl> ANY_PORT = MemberUrl.parseList("http://127.0.0.1:0");
     private static final List<MemberUrl> ADVERTISED_URLS =

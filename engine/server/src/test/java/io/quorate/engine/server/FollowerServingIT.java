@@ -41,6 +41,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Tests the requests that followers and leaderless members can serve. */
+@Tag("ci")
 final class FollowerServingIT extends ClusterTestBase {
     /** Only the leader tracks lease expiry, so followers must forward these requests. */
     @Test

@@ -43,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Tests Quorate's Java client against a real member, including restarts. */
 @Timeout(120)
+@Tag("ci")
 final class JavaClientIT {
     @TempDir Path directory;
 

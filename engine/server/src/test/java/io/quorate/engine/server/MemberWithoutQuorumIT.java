@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Tests the first of three members while it waits for a quorum: monitoring must show it as alive.
  */
+@Tag("ci")
 final class MemberWithoutQuorumIT extends ClusterTestBase {
     @Test
     @Tag("HT-22")

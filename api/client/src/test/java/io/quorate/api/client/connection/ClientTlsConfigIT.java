@@ -13,6 +13,7 @@ import io.quorate.api.tls.pem.Pem;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import java.util.Optional;
  * Tests TLS with PEM files against grpc-java's server. The certificates are generated with keytool.
  */
 @Timeout(60)
+@Tag("ci")
 final class ClientTlsConfigIT {
     private static final char[] PASSWORD = "password".toCharArray();
 

@@ -15,7 +15,7 @@ import java.nio.file.Path;
  * Runs a short form of the {@code production} benchmark, whose Go client fails on an incomplete
  * list, watch or snapshot.
  */
-@Tag("ci")
+@Tag("nightly")
 final class GoClientIT {
     private static final Path BENCHMARKS =
             Path.of(System.getProperty("quorate.base", ""), "distribution/testing/benchmarks");

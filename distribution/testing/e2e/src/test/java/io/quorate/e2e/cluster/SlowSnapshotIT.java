@@ -42,7 +42,7 @@ import java.util.function.BooleanSupplier;
  * while clients write to the leader. The writes must be unaffected. All members have a small heap,
  * so that with a large enough data set neither side can buffer the snapshot.
  */
-@Tag("ci")
+@Tag("nightly")
 final class SlowSnapshotIT {
     private static final int MEGABYTES = Integer.getInteger("quorate.snapshot.megabytes", 48);
     private static final String STORAGE = System.getProperty("quorate.snapshot.storage", "file");

@@ -61,7 +61,7 @@ import java.util.stream.Stream;
  * <p>The default is one round; {@code -Dfuzz.seconds=N} adds rounds for N seconds. {@code -Dseed=N}
  * selects the requests, but not their timing or the member IDs.
  */
-@Tag("ci")
+@Tag("nightly")
 final class ApiFuzzIT {
     private static final long SEED = Long.getLong("seed", 1);
     private static final int SECONDS = Integer.getInteger("fuzz.seconds", 0);

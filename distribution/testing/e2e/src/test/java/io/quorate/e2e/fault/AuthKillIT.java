@@ -59,7 +59,7 @@ import java.util.function.BooleanSupplier;
  * <p>{@code -Dauth.kills=100} makes a long run, and {@code -Dseed=N} repeats the order of changes
  * and kills. Both are paced by the number of writes, so coverage does not depend on machine speed.
  */
-@Tag("ci")
+@Tag("nightly")
 final class AuthKillIT {
     private static final int KILLS = Integer.getInteger("auth.kills", 3);
     private static final long SEED = Long.getLong("seed", System.nanoTime());

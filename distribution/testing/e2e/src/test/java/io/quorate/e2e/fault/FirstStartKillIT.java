@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  * -Dfirststart.stride=1} kills at every step, a larger stride at every Nth; {@code
  * -Dfirststart.storage=xodus} selects the storage plugin.
  */
-@Tag("ci")
+@Tag("nightly")
 final class FirstStartKillIT {
     private static final int STRIDE = Integer.getInteger("firststart.stride", 0);
     private static final String STORAGE = System.getProperty("firststart.storage", "file");

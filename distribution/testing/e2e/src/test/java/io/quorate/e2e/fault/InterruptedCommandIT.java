@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * <p>{@code src/test/c/file-faults.c} injects the fault at a chosen file system call of the real
  * process. {@code -Dinterrupt.step=N} replaces the chosen calls by every N-th call.
  */
-@Tag("ci")
+@Tag("nightly")
 final class InterruptedCommandIT {
     private static final int STRIDE = Integer.getInteger("interrupt.step", 0);
     private static final String INJECTED_MESSAGE = "injected fault at ";

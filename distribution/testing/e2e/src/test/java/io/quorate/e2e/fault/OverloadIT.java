@@ -25,7 +25,7 @@ import java.util.Map;
  * benchmark reports them.
  */
 @Timeout(900)
-@Tag("ci")
+@Tag("nightly")
 final class OverloadIT {
 
     private static final int LIMIT_MIB = 512;

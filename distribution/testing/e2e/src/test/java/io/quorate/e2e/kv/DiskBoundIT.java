@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  *
  * <p>{@code -Dputs=N} makes the run longer; the bound stays the same.
  */
-@Tag("ci")
+@Tag("nightly")
 final class DiskBoundIT {
     private static final int PUTS = Integer.getInteger("puts", 72_000);
     private static final int ROUNDS = 12;

@@ -17,7 +17,7 @@ import java.util.List;
  * responses and hashes must be equal. Persistent combinations are killed and restarted at each
  * checkpoint, and their state is synced every 100 entries in between.
  */
-@Tag("ci")
+@Tag("nightly")
 class StoragePairsIT {
     private static final List<String> PLUGINS = List.of("memory", "file", "xodus");
 

@@ -42,7 +42,7 @@ import java.util.regex.Pattern;
  * <p>{@code -Dmixed.seconds=N} adds random rounds for that long, {@code -Dreference.etcd=FILE}
  * selects another etcd release, and {@code -Dseed=N} repeats the faults and requests.
  */
-@Tag("ci")
+@Tag("nightly")
 final class MixedClusterSoakIT {
     private static final long SEED = Long.getLong("seed", System.nanoTime());
     private static final int DURATION_SECONDS = Integer.getInteger("mixed.seconds", 0);

@@ -38,8 +38,8 @@ import java.util.stream.Stream;
  * {@code file} backend and survive a full disk.
  *
  * <p>Quorate's artifacts go into a private Maven repository that links to the user's for everything
- * else, so nothing is downloaded twice and nothing is installed there. {@code
- * -Dvendor.tck=RocksReopenTest} runs a single TCK class.
+ * else, so nothing is downloaded twice and nothing is installed there. It runs one class of the
+ * TCK; {@code -Dvendor.tck=*} runs all of them.
  */
 @Tag("ci")
 class VendorGuideIT {
@@ -66,7 +66,7 @@ class VendorGuideIT {
                     "spi/transport",
                     "spi/transport-tck",
                     "transports/common");
-    private static final String TCK_TESTS = System.getProperty("vendor.tck", "*");
+    private static final String TCK_TESTS = System.getProperty("vendor.tck", "RocksReopenTest");
     private static final long TIMEOUT_SECONDS = Long.getLong("vendor.seconds", 1800);
     private static final String VERSION = System.getProperty("quorate.version", "");
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * acknowledged write may be lost, and all members, on different storage plugins, must end with the
  * same data.
  */
-@Tag("ci")
+@Tag("nightly")
 final class V2KillIT {
     private static final int WRITERS = 4;
     private static final int KEYS = 20;

@@ -57,7 +57,7 @@ import java.util.stream.Stream;
  * -Dkills=N}, {@code -Dwrites=N} (per writer and incarnation) and {@code -Dwatchers=N} make the run
  * longer.
  */
-@Tag("ci")
+@Tag("nightly")
 final class WatchStressIT {
     private static final int KILLS = Integer.getInteger("kills", 2);
     private static final int WRITES = Integer.getInteger("writes", 250);

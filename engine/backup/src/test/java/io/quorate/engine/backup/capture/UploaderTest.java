@@ -297,7 +297,8 @@ class UploaderTest {
             simulation.store.objects.remove(segment.path());
         }
         assertFalse(simulation.check().canRestore(cluster.state()));
-        simulation.runUntil(() -> simulation.check().canRestore(cluster.state()), ofSeconds(65));
+        simulation.run(ofSeconds(65));
+        assertTrue(simulation.check().canRestore(cluster.state()));
         load(ofMinutes(3));
         assertEquals(2, settle().generations.size());
         assertEquals(1, cluster.gapsReported());

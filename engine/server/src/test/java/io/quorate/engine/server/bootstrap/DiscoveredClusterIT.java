@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Tests bootstrapping a cluster whose members do not know each other's addresses in advance. */
+@Tag("ci")
 final class DiscoveredClusterIT extends ClusterTestBase {
     private static final Set<String> MEMBER_NAMES = new TreeSet<>(List.of("a", "b", "c"));
 

@@ -57,6 +57,7 @@ import javax.net.ssl.SSLSocket;
 
 /** Tests members with TLS on their client and peer listeners. */
 @Timeout(180)
+@Tag("ci")
 final class ServerTlsIT {
     private static final Security AUTO_TLS =
             new Security(TlsConfig.NONE, true, TlsConfig.NONE, true, 1, TlsPolicy.DEFAULT);

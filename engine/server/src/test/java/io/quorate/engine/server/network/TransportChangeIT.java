@@ -9,6 +9,7 @@ import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig.Cluster;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.BufferedReader;
@@ -23,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /** Tests clusters whose members prefer different transports. */
+@Tag("ci")
 final class TransportChangeIT extends ClusterTestBase {
     private static final long UNKNOWN_MEMBER_ID = 0xabc;
 

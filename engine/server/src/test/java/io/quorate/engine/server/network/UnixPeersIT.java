@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
 /** Tests members whose peer URLs are Unix domain sockets. */
+@Tag("ci")
 final class UnixPeersIT extends ClusterTestBase {
     /** Joining and lease queries use the peer HTTP endpoints rather than Raft messages. */
     @ParameterizedTest

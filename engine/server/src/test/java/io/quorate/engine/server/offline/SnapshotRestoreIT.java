@@ -49,6 +49,7 @@ import java.util.stream.Stream;
 
 /** Tests restoring new members from the snapshot of an in-process member. */
 @Timeout(120)
+@Tag("ci")
 class SnapshotRestoreIT {
     private static final String PEER_URL = "http://127.0.0.1:2380";
 

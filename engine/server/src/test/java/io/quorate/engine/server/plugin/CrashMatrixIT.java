@@ -46,6 +46,7 @@ import java.util.stream.Stream;
  * <p>{@code -Dcrash.points=2000} sets the number of crash points per pair. {@code -Dcrash.seed=N}
  * repeats a run, subject to the scheduling of the backends' threads.
  */
+@Tag("ci")
 class CrashMatrixIT {
     private static final int CRASH_POINTS = Integer.getInteger("crash.points", 8);
     private static final int STEPS = 90;

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,7 @@ import java.util.function.IntConsumer;
 
 /** Runs {@link ProbePlugin} in a member that has auth enabled. */
 @Timeout(120)
+@Tag("ci")
 class ServiceHostIT {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(25);
     private static final Map<String, String> TOKENS = new HashMap<>();

@@ -54,6 +54,7 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** Tests gRPC and plain HTTP on one port, with and without TLS. */
 @Timeout(240)
+@Tag("ci")
 final class GrpcSharedPortIT {
     private static final char[] PASSWORD = "not a secret".toCharArray();
 
