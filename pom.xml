@@ -152,7 +152,8 @@
     <!-- The java executable for build programs: the toolchain's, unless Maven's own JDK is new enough. -->
     <build.java>java</build.java>
     <!-- JVM arguments that minimize the CPU time of short tests. For long runs, use the JVM's defaults with -Dtest.jvm= -->
-    <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn128m -XX:+UseTransparentHugePages</test.jvm>
+    <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn128m -XX:+UseTransparentHugePages
+      -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm>
     <!-- Extra JVM arguments of one module's tests. -->
     <test.jvm.args/>
     <!-- The JaCoCo agent, set by the profile coverage. -->

@@ -12,11 +12,6 @@
   <name>Quorate engine/state</name>
   <description>The replicated state machine: the MVCC key-value store, watches, leases, auth, membership and alarms.</description>
 
-  <properties>
-    <!-- Most other modules wait for these tests, so they run in two JVMs. -->
-    <forkCount>2</forkCount>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -263,7 +263,7 @@
       <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Build order only: PackageRulesTest reads the classes of every module. -->
+    <!-- Build order only: PackageRulesIT reads the classes of every module. -->
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-simulator</artifactId>

@@ -12,11 +12,6 @@
   <name>Quorate engine/testing/simulator</name>
   <description>Deterministic simulation of a whole cluster with fault injection and invariant checks.</description>
 
-  <properties>
-    <!-- Simulations run long enough for C2 to pay off. -->
-    <test.jvm>-XX:+UseSerialGC -Xmn128m</test.jvm>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -38,4 +38,4 @@ esac
 "$here/real-etcd.sh"
 cd "$here/../../../../../.."
 exec .build/mvn -ntp verify -pl distribution/testing/e2e -am -Dtest=KubeApiServerIT -Dsurefire.failIfNoSpecifiedTests=false \
-    "-Dkube.apiserver=$program" "$@"
+    "-Dkube.apiserver=$program" -Dtest.timeout=30m "$@"

@@ -1,6 +1,5 @@
 package io.quorate.api.client;
 
-import io.quorate.api.client.connection.ClientConfig;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Context;
@@ -14,6 +13,7 @@ import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;

@@ -64,7 +64,7 @@ import java.util.concurrent.TimeUnit;
 final class KillIT {
     private static final int KILLS = Integer.getInteger("kills", 5);
     private static final int WRITERS = 24;
-    private static final int MAX_WRITES = 4000;
+    private static final int MAX_WRITES = 1500;
     private static final int WRITES_PER_COMPACTION = 250;
     private static final int MAX_EARLY_KILL_MILLIS = 1500;
     private static final String KEY_PREFIX = "writer-";

@@ -1,15 +1,15 @@
 package io.quorate.engine.simulator;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -49,14 +49,15 @@ class InjectedBugTest {
 
     @TempDir private Path tempDir;
 
+    static Collection<InjectedBug> selectedBugs() {
+        if (!SELECTED_BUGS.isEmpty())
+            return SELECTED_BUGS.stream().map(InjectedBug::valueOf).toList();
+        return SEEDS > 0 ? EnumSet.allOf(InjectedBug.class) : QUICKLY_DETECTED_BUGS;
+    }
+
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("selectedBugs")
     void simulatorDetectsBug(InjectedBug bug) throws IOException {
-        boolean selected =
-                SELECTED_BUGS.contains(bug.name())
-                        || SELECTED_BUGS.isEmpty()
-                                && (SEEDS > 0 || QUICKLY_DETECTED_BUGS.contains(bug));
-        assumeTrue(selected, "slow; run it with -Dsimulator.bugs=" + bug);
         Mutant mutant = bug.inject(tempDir);
         if (SEEDS > 0) {
             printDetectionRate(bug, mutant);

@@ -11,6 +11,7 @@ import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.put;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,10 +30,9 @@ import io.quorate.engine.service.v3.config.ServiceSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.Collections;
+import java.util.stream.Stream;
 
 /** Tests transactions through a gRPC client. */
 class KvTxnTest {
@@ -302,15 +302,21 @@ class KvTxnTest {
     }
 
     /** The store has 20 values of 1 MB, and 20,000 small keys that may have been deleted. */
-    @ParameterizedTest
-    @ValueSource(strings = {"value range", "one value", "version", "delete", "filter", "past"})
-    void txnThatScansTooMuchIsRejectedBeforeItIsProposed(String kind) {
+    @Test
+    void txnThatScansTooMuchIsRejectedBeforeItIsProposed() {
         for (int i = 0; i < 20; i++) server.kv.put(put("big" + i, "v".repeat(1_000_000)));
         for (int batch = 0; batch < 160; batch++) {
             TxnRequest.Builder puts = TxnRequest.newBuilder();
             for (int i = 0; i < 125; i++) puts.addSuccess(op(put("k" + batch + "/" + i, "v")));
             server.kv.txn(puts.build());
         }
+        // The last kind deletes the small keys.
+        assertAll(
+                Stream.of("value range", "one value", "version", "filter", "past", "delete")
+                        .map(kind -> () -> assertAll(kind, () -> assertScanIsLimited(kind))));
+    }
+
+    private void assertScanIsLimited(String kind) {
         var deleteSmallKeys = delete("k").toBuilder().setRangeEnd(bytes("l")).build();
         RangeRequest.Builder read = get("k").toBuilder().setRangeEnd(bytes("l"));
         Compare.Builder compare =

@@ -22,6 +22,7 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.spi.storage.StorageProvider;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +41,8 @@ import java.util.stream.Stream;
 
 /** Tests the runbook for the NOSPACE alarm: delete, compact, defragment and disarm. */
 @Timeout(120)
-class NoSpaceRecoveryTest {
+@Tag("ci")
+class NoSpaceRecoveryIT {
     private static final int BATCH_SIZE = 50;
     private static final long QUOTA_BYTES = 24 << 10;
     private static final long LEASE_ID = 1;

@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -24,7 +25,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Package and naming rules for the main code of every module in the root POM. */
-final class PackageRulesTest {
+@Tag("ci")
+final class PackageRulesIT {
     private static final Path REPOSITORY = Path.of(System.getProperty("quorate.base", ""));
     private static final Pattern MODULE = Pattern.compile("<module>(.+?)</module>");
     private static final String SOURCE_DIRECTORY = "src/main/java/io/quorate";

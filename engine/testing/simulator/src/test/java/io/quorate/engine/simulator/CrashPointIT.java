@@ -7,6 +7,7 @@ import io.quorate.engine.simulator.scenario.CrashPoint;
 import io.quorate.engine.simulator.scenario.Scenario;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.HashMap;
@@ -20,7 +21,8 @@ import java.util.logging.Logger;
  * -Dsimulator.membershipSeeds=N} runs at least N seeds, and {@code -Dsimulator.seed=N} sets the
  * first.
  */
-class CrashPointTest {
+@Tag("ci")
+class CrashPointIT {
     private static final int MIN_SEEDS = Integer.getInteger("simulator.membershipSeeds", 25);
     private static final int MAX_SEEDS = Math.max(MIN_SEEDS, 5_000);
     private static final long FIRST_SEED = Long.getLong("simulator.seed", 1);
