@@ -50,8 +50,9 @@ class InjectedBugTest {
     @TempDir private Path tempDir;
 
     static Collection<InjectedBug> selectedBugs() {
-        if (!SELECTED_BUGS.isEmpty())
+        if (!SELECTED_BUGS.isEmpty()) {
             return SELECTED_BUGS.stream().map(InjectedBug::valueOf).toList();
+        }
         return SEEDS > 0 ? EnumSet.allOf(InjectedBug.class) : QUICKLY_DETECTED_BUGS;
     }
 
