@@ -42,7 +42,7 @@ import java.util.stream.Collectors;
  * shared backup directory. The procedures follow each other on one cluster, to save time.
  */
 @Timeout(900)
-@Tag("ci")
+@Tag("nightly")
 final class BackupRunbookIT {
     private static final String BACKUP = "backup-and-restore.md";
     private static final String RECOVERY = "disaster-recovery.md";

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Keeps 10,000 leases alive through a follower of a {@link ProductionCluster} while the leader
  * changes.
  */
-@Tag("ci")
+@Tag("nightly")
 final class LeaseFailoverIT {
     private static final int LEASES = Integer.getInteger("production.leases", 10_000);
 

@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
  * of the file format, two of the members are killed instead of stopped. {@code
  * -Dreference.etcd=FILE} selects another etcd release.
  */
-@Tag("ci")
+@Tag("nightly")
 final class InPlaceMigrationIT {
     private static final int PUTS_PER_STEP = Integer.getInteger("migration.puts", 10);
     private static final Duration LOAD_INTERVAL =

@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  * else, so nothing is downloaded twice and nothing is installed there. It runs one class of the
  * TCK; {@code -Dvendor.tck=*} runs all of them.
  */
-@Tag("ci")
+@Tag("nightly")
 class VendorGuideIT {
     static final Pattern SHELL_BLOCK =
             Pattern.compile("^```sh\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
