@@ -1338,8 +1338,6 @@
         <assemble>all</assemble>
         <aot>true</aot>
         <excludedGroups/>
-        <test.timeout>60m</test.timeout>
-        <test.jvm.timeout>21600</test.jvm.timeout>
       </properties>
     </profile>
     <profile>

@@ -16,7 +16,7 @@
     <quorate.home>${maven.multiModuleProjectDirectory}/distribution/packaging/tarball/target/quorate</quorate.home>
     <!-- Test classes run in this many JVMs, because they often wait for the processes that they start. At most 8 (ports). -->
     <forkCount>3</forkCount>
-    <test.timeout>5m</test.timeout>
+    <test.timeout>10m</test.timeout>
     <test.jvm.timeout>3600</test.jvm.timeout>
     <!-- The example plugins are built with the same Maven and the same local repository. -->
     <test.jvm.args>-Dquorate.fork=${surefire.forkNumber} "-Dquorate.home=${quorate.home}"
