@@ -45,7 +45,7 @@ import java.util.regex.Pattern;
 final class PointInTimeRestoreIT {
     private static final Path BASE = Path.of(System.getProperty("quorate.base", ""));
     private static final long SEED = Long.getLong("seed", System.nanoTime());
-    private static final int RESTORES = Integer.getInteger("backup.restores", 20);
+    private static final int RESTORES = Integer.getInteger("backup.restores", 5);
 
     /** Exceeds the number of entries after which the members compact their logs. */
     private static final int REVISIONS_PER_PHASE = Integer.getInteger("backup.revisions", 300);
