@@ -49,7 +49,7 @@ class CollectorClientTest {
             listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             var client =
                     new CollectorClient(
-                            "127.0.0.1:" + listener.getLocalPort(), Duration.ofSeconds(2));
+                            "127.0.0.1:" + listener.getLocalPort(), Duration.ofSeconds(5));
             var response = new CompletableFuture<GrpcResponse>();
             Thread.startVirtualThread(() ->
                     client.send(

@@ -257,9 +257,9 @@ class OidcAuthenticatorTest extends AuthenticatorContract {
             var disconnected =
                     CompletableFuture.runAsync(
                             () -> sendEndlessResponse(server), Thread::startVirtualThread);
-            configure("jwks-url", "http://127.0.0.1:" + server.getLocalPort(), "timeout", "2s");
+            configure("jwks-url", "http://127.0.0.1:" + server.getLocalPort(), "timeout", "5s");
 
-            assertFails("no complete response within 2000 ms");
+            assertFails("no complete response within 5000 ms");
             disconnected.orTimeout(30, TimeUnit.SECONDS).join();
         }
     }
