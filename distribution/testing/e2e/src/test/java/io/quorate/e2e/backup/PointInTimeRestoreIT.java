@@ -313,7 +313,7 @@ final class PointInTimeRestoreIT {
         command.addAll(List.of(Binaries.quorateEtcdutl().toString(), "backups", subcommand, URL));
         command.addAll(accessFlags);
         command.addAll(List.of(flags));
-        return Exec.run(command, Map.of("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1"), "");
+        return Exec.run(command, Map.of(), "");
     }
 
     private static String stdoutOf(Exec.Result result) {

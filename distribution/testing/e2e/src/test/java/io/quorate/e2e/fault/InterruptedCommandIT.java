@@ -443,8 +443,7 @@ final class InterruptedCommandIT {
     }
 
     private static Member createMember() {
-        return MEMBERS.create("target", Binaries.quorate(), FAST_ELECTION_FLAGS)
-                .withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        return MEMBERS.create("target", Binaries.quorate(), FAST_ELECTION_FLAGS);
     }
 
     private static Member createEtcdMember() {

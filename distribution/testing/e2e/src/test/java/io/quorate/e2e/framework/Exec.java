@@ -31,6 +31,7 @@ public final class Exec {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
         builder.environment().putAll(environment);
+        Member.prependJvmOptions(builder, Member.JVM_OPTIONS);
         try {
             Process process = builder.start();
             var stdout = readAllAsync(process.getInputStream());

@@ -50,10 +50,10 @@ public final class Member {
     private static final int FORK_NUMBER = Integer.getInteger("quorate.fork", 1);
 
     /**
-     * JVM options of Quorate members. Most run for seconds, too short for C2 and its profiling to
+     * JVM options of Quorate's programs. Most run for seconds, too short for C2 and its profiling to
      * pay off. {@code -Dmember.jvm=} runs them with the launcher's options only.
      */
-    private static final String JVM_OPTIONS =
+    static final String JVM_OPTIONS =
             System.getProperty("member.jvm", "-XX:TieredStopAtLevel=1");
 
     private static final int START_TIMEOUT_SECONDS = 120;
@@ -163,14 +163,7 @@ public final class Member {
         // Make the start script use the tests' JDK rather than the machine's default.
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().putAll(environment);
-        if (!jvmOptions.isEmpty()) {
-            builder.environment()
-                    .merge(
-                            "QUORATE_JAVA_OPTS",
-                            jvmOptions,
-                            (memberOptions, defaultOptions) ->
-                                    defaultOptions + " " + memberOptions);
-        }
+        prependJvmOptions(builder, jvmOptions);
         try {
             Files.createDirectories(directory);
             process = builder.redirectErrorStream(true).directory(directory.toFile()).start();
@@ -179,6 +172,12 @@ public final class Member {
         }
         Process startedProcess = process;
         outputThread = Thread.ofPlatform().daemon().start(() -> copyOutput(startedProcess));
+    }
+
+    /** Inserts {@code options} before those in {@code QUORATE_JAVA_OPTS}, which override them. */
+    static void prependJvmOptions(ProcessBuilder builder, String options) {
+        builder.environment()
+                .merge("QUORATE_JAVA_OPTS", options, (present, added) -> added + " " + present);
     }
 
     private List<String> command() {

@@ -67,7 +67,6 @@ public final class ServiceHost {
                         Map.of(
                                 "PATH", root.resolve("usr/local/bin") + ":" + System.getenv("PATH"),
                                 "JAVA_HOME", System.getProperty("java.home"),
-                                "QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1",
                                 "ETCDCTL_ENDPOINTS", member.endpoint(),
                                 "ETCDCTL_CACERT", certificates.ca(),
                                 "ETCDCTL_CERT", certificates.certificate("root"),

@@ -124,7 +124,7 @@ class CustomDistributionIT {
     private Member startMember(Path home) {
         Member member =
                 members.create("own", home.resolve("bin/etcd")).withEnv("QUORATE_AOT", "off");
-        member.withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1").start();
+        member.start();
         return member;
     }
 
