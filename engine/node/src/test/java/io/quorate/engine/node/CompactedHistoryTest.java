@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Tests that compacted history raises no alarm and stays bounded, although nothing else lets its
- * deletion keep up: the clock stands still, so pins never expire, and a pause lasts an hour.
+ * deletion keep up: the clock stands still, so pins do not expire, and a pause lasts an hour.
  */
 class CompactedHistoryTest {
     private static final long QUOTA = 100_000;
@@ -126,6 +126,7 @@ class CompactedHistoryTest {
             var put = member.put(written + suffix, "");
             if (put.handle((result, thrown) -> thrown != null).join()) {
                 assertEquals(EtcdError.OVERLOADED, errorOf(put));
+                member.advanceClock(Duration.ofSeconds(10));
                 TestCluster.until(() -> state.memoryBytes() <= memory.stateBytes());
                 continue;
             }

@@ -681,21 +681,31 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Returns whether the pending compaction is waiting for pinned revisions. Apply thread only.
+     * Returns whether the pending compaction is waiting for pinned revisions, or for watches that
+     * have yet to receive the revisions that it deletes. Apply thread only.
      */
     public boolean isCompactionBlocked() {
-        return isCompactionPending() && !pins.tryAdvance(components.compactor().targetRevision());
+        long targetRevision = components.compactor().targetRevision();
+        return isCompactionPending()
+                && targetRevision > pins.oldestRevision()
+                && (watches.blocksCompaction(targetRevision) || !pins.tryAdvance(targetRevision));
     }
 
     /**
-     * Revokes pins that block the pending compaction. Apply thread only.
+     * Stops waiting for the pins and watches that block the pending compaction. Apply thread only.
      *
-     * @param idleOnly whether to spare the pins that have been used since the previous call
+     * @param idleOnly whether to spare those that have made progress since the previous call
      */
     public void revokeBlockingPins(boolean idleOnly) {
         long targetRevision = components.compactor().targetRevision();
-        if (idleOnly) pins.revokeIdle(targetRevision);
-        else pins.advance(targetRevision);
+        if (idleOnly) {
+            watches.checkProgress(targetRevision);
+            pins.revokeIdle(targetRevision);
+        } else {
+            // Otherwise, watches without any event in these revisions would be canceled too.
+            watches.dispatch();
+            pins.advance(targetRevision);
+        }
     }
 
     /**

@@ -67,9 +67,13 @@ public final class StateMachineFixture implements AutoCloseable {
         state.commit(Durability.SYNC).join();
     }
 
-    /** Runs the pending compaction to completion in small steps, with a commit after each. */
+    /**
+     * Runs the pending compaction to completion in small steps, with a commit after each. Does not
+     * wait for readers.
+     */
     public void finishCompaction() {
         while (state.isCompactionPending()) {
+            if (state.isCompactionBlocked()) state.revokeBlockingPins(/* idleOnly= */ false);
             state.compactStep(3);
             commit();
         }

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  * <pre>
  * pressure   readers of compacted revisions   compaction runs
  * NONE       are awaited (PinTimeout)         as CompactionPacer allows
- * HIGH       are aborted                      without pauses, for as long as entries took
+ * HIGH       are awaited briefly              without pauses, for as long as entries took
  * CRITICAL   are aborted                      before any entry that adds data is applied
  * </pre>
  *
@@ -66,9 +66,11 @@ public final class CompactionScheduler {
         this.nanoTime = nanoTime;
     }
 
-    /** Returns whether a compaction is pending that must not pause. */
+    /** Returns whether a compaction is pending that can run and must not pause. */
     boolean isUrgent() {
-        return state.isCompactionPending() && pressure() != SpacePressure.NONE;
+        return state.isCompactionPending()
+                && !pinTimeout.isWaiting()
+                && pressure() != SpacePressure.NONE;
     }
 
     /**
@@ -82,7 +84,7 @@ public final class CompactionScheduler {
         long start = nanoTime.getAsLong();
         long sliceNanos = Math.min(applyNanos, MAX_SLICE_NANOS);
         while (true) {
-            long pauseNanos = step(isUrgent(), commit);
+            long pauseNanos = step(pressure() != SpacePressure.NONE, commit);
             boolean committed = state.uncommittedBytes() == 0;
             if (!committed || !isUrgent() || nanoTime.getAsLong() - start >= sliceNanos) {
                 return pauseNanos;
@@ -107,6 +109,10 @@ public final class CompactionScheduler {
      * @param commit as for {@link #runSlice}
      */
     void reclaim(Runnable commit) {
+        if (state.isCompactionBlocked()) {
+            observer.onReadersAborted();
+            state.revokeBlockingPins(/* idleOnly= */ false);
+        }
         step(true, commit);
     }
 
@@ -119,11 +125,7 @@ public final class CompactionScheduler {
         long start = nanoTime.getAsLong();
         if (!pacing) pacer.start(start);
         pacing = true;
-        if (urgent && state.isCompactionBlocked()) {
-            observer.onReadersAborted();
-            state.revokeBlockingPins(/* idleOnly= */ false);
-        }
-        if (pinTimeout.isBlocked(start)) return PinTimeout.POLL_NANOS;
+        if (pinTimeout.isBlocked(start, urgent)) return PinTimeout.POLL_NANOS;
         if (!scanning) scanStartNanos = start;
         // Under an alarm there are no writes to protect, and recovery waits for the compaction.
         boolean unpaced = urgent || !state.alarms().isEmpty();

@@ -5,9 +5,9 @@ import io.quorate.engine.state.StateMachine;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits how long physical compaction waits for responses that are still being read from an older
+ * Limits how long physical compaction waits for responses and watches that still read an older
  * revision. A stalled reader loses its revision after 15 to 30 seconds, and any reader after two
- * minutes. Confined to the apply thread.
+ * minutes, or after ten seconds if the member is short of space. Confined to the apply thread.
  */
 final class PinTimeout {
     /** How often a blocked compaction is retried. */
@@ -21,28 +21,47 @@ final class PinTimeout {
 
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
+    /** Not zero, because a large deletion and a compaction are how a full member recovers. */
+    private static final long MAX_URGENT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final StateMachine state;
     private boolean waiting;
-    private long deadline;
+    private long waitStart;
+
+    /** Changes without the end of a wait if a snapshot replaces the blocked compaction. */
+    private long oldestRevision;
+
     private long nextIdleCheck;
 
     PinTimeout(StateMachine state) {
         this.state = state;
     }
 
-    /** Returns whether compaction must wait, and revokes the pins whose time is up. */
-    boolean isBlocked(long now) {
+    /** Returns the last result of {@link #isBlocked}. */
+    boolean isWaiting() {
+        return waiting;
+    }
+
+    /**
+     * Returns whether compaction must wait, and revokes the pins whose time is up.
+     *
+     * @param urgent whether the member is short of space
+     */
+    boolean isBlocked(long now, boolean urgent) {
         if (!state.isCompactionBlocked()) {
             waiting = false;
             return false;
         }
-        if (!waiting) {
+        if (!waiting || oldestRevision != state.pins().oldestRevision()) {
             waiting = true;
-            deadline = now + MAX_WAIT_NANOS;
+            oldestRevision = state.pins().oldestRevision();
+            waitStart = now;
             nextIdleCheck = now;
         }
-        if (now - nextIdleCheck >= 0) {
-            state.revokeBlockingPins(/* idleOnly= */ now - deadline < 0);
+        if (now - waitStart >= (urgent ? MAX_URGENT_WAIT_NANOS : MAX_WAIT_NANOS)) {
+            state.revokeBlockingPins(/* idleOnly= */ false);
+        } else if (now - nextIdleCheck >= 0) {
+            state.revokeBlockingPins(/* idleOnly= */ true);
             nextIdleCheck = now + IDLE_NANOS;
         }
         return true;

@@ -59,6 +59,16 @@ class PinTimeoutTest {
     }
 
     @Test
+    void activePinIsRevokedAfterTenSecondsIfSpaceIsShort() {
+        Pin pin = pinAndCompact();
+        for (int second = 0; second <= 10; second++) {
+            assertTrue(pin.isValid(), "at second " + second);
+            assertTrue(timeout.isBlocked(nanosAt(second), /* urgent= */ true));
+        }
+        assertFalse(pin.isValid());
+    }
+
+    @Test
     void closingThePinUnblocksCompaction() {
         Pin pin = pinAndCompact();
         assertTrue(isBlockedAt(0));
@@ -69,7 +79,11 @@ class PinTimeoutTest {
     }
 
     private boolean isBlockedAt(int second) {
-        return timeout.isBlocked(START_NANOS + TimeUnit.SECONDS.toNanos(second));
+        return timeout.isBlocked(nanosAt(second), /* urgent= */ false);
+    }
+
+    private static long nanosAt(int second) {
+        return START_NANOS + TimeUnit.SECONDS.toNanos(second);
     }
 
     private Pin pinAndCompact() {

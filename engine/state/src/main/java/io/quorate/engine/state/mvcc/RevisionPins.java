@@ -21,8 +21,16 @@ public final class RevisionPins {
     /** Guarded by this. */
     private final Set<Pin> pins = new HashSet<>();
 
-    /** Physical compaction may have deleted the history before this revision. Guarded by this. */
-    private long oldestRevision = -1;
+    /** Written only while holding this object's monitor. */
+    private volatile long oldestRevision = -1;
+
+    /**
+     * Returns the revision before which physical compaction may have deleted the history, or -1. It
+     * is at most the compact revision, and advances before anything is deleted.
+     */
+    public long oldestRevision() {
+        return oldestRevision;
+    }
 
     /**
      * Pins a revision. The caller must close the pin.

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
@@ -20,8 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
  *
  * <p>The hub may evict the page at any time, and the cursor then reads it again. A consumer that
  * keeps no reference to an event while it waits for its client therefore holds no memory that
- * others need. The cursor pins its revisions, which delays their physical compaction for a bounded
- * time.
+ * others need. Physical compaction waits for the cursor's stream for a bounded time.
  */
 public final class EventCursor implements AutoCloseable {
     /** A page ends with the event that reaches this size. */
@@ -39,7 +37,6 @@ public final class EventCursor implements AutoCloseable {
     /** The oldest revision that the cursor reads. */
     private final long oldestRevision;
 
-    private final RevisionPins.@Nullable Pin pin;
     private final AtomicReference<@Nullable List<WatchEvent>> page = new AtomicReference<>();
     private volatile int pageBytes;
     private volatile boolean closed;
@@ -65,21 +62,11 @@ public final class EventCursor implements AutoCloseable {
         lastRevision = message.lastRevision;
         lastSubRevision = message.lastSubRevision;
         count = message.count;
-        compactRevision = hub.reader.compactRevision();
+        compactRevision = hub.reader.oldestRevision(watcher);
         boolean prevKv = watcher.query.prevKv();
         oldestRevision = prevKv && revision > compactRevision ? revision - 1 : revision;
-        pin = tryPin(hub.pins, oldestRevision);
         if (message.events != null && (!prevKv || lastRevision <= compactRevision)) {
             setPage(message.events);
-        }
-    }
-
-    private static RevisionPins.@Nullable Pin tryPin(RevisionPins pins, long revision) {
-        try {
-            return pins.pin(revision);
-        } catch (EtcdException compacted) {
-            // The events can still be delivered if they are all in the first page.
-            return null;
         }
     }
 
@@ -91,7 +78,7 @@ public final class EventCursor implements AutoCloseable {
     /**
      * Returns the current event, or null after the last one. May read from the store.
      *
-     * @throws EtcdException COMPACTED if the event has been compacted since the message was created
+     * @throws EtcdException COMPACTED if physical compaction has stopped waiting for the stream
      * @throws StorageException if the store fails, or the stream is closed
      */
     public @Nullable WatchEvent peek() {
@@ -145,8 +132,7 @@ public final class EventCursor implements AutoCloseable {
         hub.memory.pageReads.acquireUninterruptibly();
         try {
             List<WatchEvent> events = hub.seqLock.read(() -> readPage(sizesOnly));
-            boolean pinned = pin != null && pin.isValid();
-            if (events.isEmpty() || (!pinned && oldestRevision < hub.reader.compactRevision())) {
+            if (events.isEmpty() || oldestRevision < hub.reader.oldestRevision()) {
                 throw EtcdError.COMPACTED.exception();
             }
             markedIndexInPage = atMark ? 0 : -1;
@@ -200,11 +186,10 @@ public final class EventCursor implements AutoCloseable {
         if (events != null) hub.memory.release(events);
     }
 
-    /** Releases the page and the pin. Idempotent and thread-safe. */
+    /** Releases the page. Idempotent and thread-safe. */
     @Override
     public void close() {
         closed = true;
         evictPage();
-        if (pin != null) pin.close();
     }
 }

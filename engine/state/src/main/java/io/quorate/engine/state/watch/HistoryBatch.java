@@ -27,10 +27,8 @@ final class HistoryBatch {
 
     List<PendingEvents> messages = List.of();
 
-    /** The watchers that need revisions before {@link #compactRevision}. */
+    /** The watchers that need revisions which are no longer stored. */
     final List<Watcher> compactedWatchers = new ArrayList<>();
-
-    final long compactRevision;
 
     /** The messages have all events of the other watchers up to this revision. */
     long endRevision;
@@ -45,26 +43,24 @@ final class HistoryBatch {
     private int matchedRevisionCount;
     private long eventBytes;
 
-    private HistoryBatch(long compactRevision) {
-        this.compactRevision = compactRevision;
-    }
+    private HistoryBatch() {}
 
     /** Reads one batch on the thread of the watchers' consumer. */
     static HistoryBatch read(HistoryReader reader, List<Watcher> watchers) {
         while (true) {
-            HistoryBatch batch = new HistoryBatch(reader.compactRevision());
-            long fromRevision = batch.addWatchers(watchers);
+            HistoryBatch batch = new HistoryBatch();
+            long fromRevision = batch.addWatchers(watchers, reader.oldestRevision());
             batch.scan(reader, fromRevision);
-            if (fromRevision >= reader.compactRevision()) return batch;
+            if (fromRevision >= reader.oldestRevision()) return batch;
         }
     }
 
     /** Returns the first revision to read. */
-    private long addWatchers(List<Watcher> watchers) {
+    private long addWatchers(List<Watcher> watchers, long oldestRevision) {
         long fromRevision = Long.MAX_VALUE;
         for (Watcher watcher : watchers) {
             long nextRevision = watcher.nextRevision;
-            if (nextRevision < compactRevision) {
+            if (nextRevision < oldestRevision) {
                 compactedWatchers.add(watcher);
             } else {
                 watcherIndex.add(watcher);

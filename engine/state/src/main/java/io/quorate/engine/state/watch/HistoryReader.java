@@ -4,6 +4,7 @@ import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
 import io.quorate.engine.state.mvcc.RecordReader;
+import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
@@ -23,17 +24,22 @@ import java.util.function.Supplier;
  * store. Thread-safe, and takes no locks.
  *
  * <p>A revision leaves the history only after its commit, so a view that is opened afterwards has
- * its events, unless compaction has deleted them. Compaction publishes its revision before deleting
- * anything, and keeps every event from that revision onward. Callers therefore check {@link
- * #compactRevision} <em>after</em> a read.
+ * its events, unless physical compaction has deleted them. That advances {@link #oldestRevision}
+ * before deleting anything, and keeps every event from there onward. Callers therefore check it
+ * <em>after</em> a read.
  */
 final class HistoryReader {
     private final StateStore store;
     private final EventHistory history;
     private final Supplier<IndexSnapshot> snapshotSupplier;
+    private final RevisionPins pins;
 
     HistoryReader(
-            StateStore store, EventHistory history, Supplier<IndexSnapshot> snapshotSupplier) {
+            StateStore store,
+            EventHistory history,
+            Supplier<IndexSnapshot> snapshotSupplier,
+            RevisionPins pins) {
+        this.pins = pins;
         this.store = store;
         this.history = history;
         this.snapshotSupplier = snapshotSupplier;
@@ -44,8 +50,19 @@ final class HistoryReader {
         return snapshotSupplier.get().revision();
     }
 
+    /** Returns the oldest revision at which a new watch can start. */
     long compactRevision() {
         return snapshotSupplier.get().compactRevision();
+    }
+
+    /** Returns the oldest revision that an existing watch can still read. */
+    long oldestRevision() {
+        return pins.oldestRevision();
+    }
+
+    /** Returns the revision before which the previous key-values of a watcher are absent. */
+    long oldestRevision(Watcher watcher) {
+        return Math.max(watcher.compactRevision, oldestRevision());
     }
 
     /**
@@ -132,7 +149,7 @@ final class HistoryReader {
             if (version.recordBytes() > maxBytes) return null;
             byte[] record = read(version);
             if (record != null) return event.withPrevious(record);
-            if (event.revision() - 1 < compactRevision()) return event;
+            if (event.revision() - 1 < oldestRevision()) return event;
             throw RecordReader.missingRecordException(RevisionKey.of(version));
         }
 

@@ -32,13 +32,17 @@ import java.util.function.Supplier;
  * Thread-safe.
  *
  * <p>The apply thread appends each revision to the {@link EventHistory}, publishes it and schedules
- * the dispatcher. If there is little to do, it dispatches inline instead; it never blocks on the
- * hub's lock. The dispatcher looks up the synced watchers for each event, queues messages on their
+ * the dispatcher. If there is little to do and the hub's lock is free, it dispatches inline
+ * instead. The dispatcher looks up the synced watchers for each event, queues messages on their
  * streams, and wakes the consumers.
  *
- * <p>A watcher is unsynced if it starts at a past revision or its stream's queue was full. The
- * dispatcher ignores it. Instead, its consumer reads the missed events with a {@link HistoryBatch},
- * and marks the watcher as synced once it has caught up.
+ * <p>A watcher is unsynced if it starts at a past revision or its events did not fit in its
+ * stream's queue. The dispatcher ignores it. Instead, its consumer reads the missed events with a
+ * {@link HistoryBatch}, and marks the watcher as synced once it has caught up.
+ *
+ * <p>The compact revision only limits where a new watch can start. Existing watchers, synced or
+ * not, read whatever is still stored, and physical compaction {@linkplain #blocksCompaction waits}
+ * for them for a bounded time.
  *
  * <p>All streams share one memory limit; see {@link WatchMemory}. Above it, the hub evicts the
  * undelivered events of the slowest streams, and rewinds their watchers, which become unsynced. No
@@ -49,8 +53,8 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>It receives every event in its range from its start revision onward, exactly once and in
  *       order. The events of one revision are delivered together.
- *   <li>If it cannot receive an event because of compaction, it ends with {@link
- *       WatchMessage.Compacted}.
+ *   <li>It ends with {@link WatchMessage.Compacted} if it starts before the compact revision, or if
+ *       physical compaction or a snapshot has removed revisions that it has yet to read.
  *   <li>A progress notification never precedes an event that it covers.
  *   <li>No event is delivered before it is visible to reads.
  * </ul>
@@ -84,7 +88,6 @@ public final class WatchHub implements AutoCloseable {
     final HistoryReader reader;
     final WatchMemory memory;
     final StateSeqLock seqLock;
-    final RevisionPins pins;
 
     private final EventHistory history;
     private final Executor dispatcher;
@@ -114,9 +117,9 @@ public final class WatchHub implements AutoCloseable {
 
     /**
      * The history node of the last dispatched revision. Null while there are no watchers, so that
-     * no history is retained.
+     * no history is retained. The apply thread reads this without the lock.
      */
-    private EventHistory.@Nullable Node lastDispatched;
+    private volatile EventHistory.@Nullable Node lastDispatched;
 
     private final LongAdder queuedEvents = new LongAdder();
     private final LongAdder deliveredEvents = new LongAdder();
@@ -135,9 +138,8 @@ public final class WatchHub implements AutoCloseable {
             RevisionPins pins,
             MemoryBudget budget,
             Executor dispatcher) {
-        this.reader = new HistoryReader(store, history, snapshotSupplier);
+        this.reader = new HistoryReader(store, history, snapshotSupplier, pins);
         this.memory = new WatchMemory(budget);
-        this.pins = pins;
         this.history = history;
         this.seqLock = seqLock;
         this.dispatcher = dispatcher;
@@ -245,6 +247,42 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /**
+     * Returns whether physical compaction to a revision must wait, because that revision or an
+     * earlier one has yet to be dispatched, or to be delivered to a stream that has not stalled.
+     * Takes time proportional to the number of streams, queued messages and unsynced watchers.
+     */
+    public boolean blocksCompaction(long revision) {
+        // The dispatcher holds the lock for long while it scans a large revision.
+        if (isUndispatched(revision)) return true;
+        lock.lock();
+        try {
+            return isUndispatched(revision)
+                    || streams.stream().anyMatch(stream -> stream.blocksCompaction(revision));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Checks the streams that block physical compaction to a revision. One that has made no
+     * progress since the previous check has stalled, and blocks no compaction until it reads again.
+     */
+    public void checkProgress(long revision) {
+        if (isUndispatched(revision)) return;
+        lock.lock();
+        try {
+            streams.forEach(stream -> stream.checkProgress(revision));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean isUndispatched(long revision) {
+        EventHistory.Node dispatched = lastDispatched;
+        return dispatched != null && dispatched.revision < revision;
+    }
+
+    /**
      * Replaces the state for a snapshot install. All watchers become unsynced, and then read the
      * revisions that the new state adds.
      *
@@ -285,7 +323,8 @@ public final class WatchHub implements AutoCloseable {
 
     // ---- dispatcher ----
 
-    private void dispatch() {
+    /** Dispatches all published revisions on the calling thread. */
+    public void dispatch() {
         dispatchScheduled.set(false);
         Set<WatchStream> streamsToWake = new LinkedHashSet<>();
         lock.lock();
@@ -352,7 +391,6 @@ public final class WatchHub implements AutoCloseable {
                         if (matcher.match(event)) markMatchedUnsynced(streamsToWake);
                         return syncedWatchers.size() > 0;
                     });
-            if (first < reader.compactRevision()) markAllUnsynced(streamsToWake);
         } catch (StorageException e) {
             // The consumers repeat the read, and report the failure to their clients.
             markAllUnsynced(streamsToWake);
@@ -494,7 +532,7 @@ public final class WatchHub implements AutoCloseable {
             return WatchStream.ALL_WATCHES;
         }
         long id = watchId == 0 ? stream.nextFreeId() : watchId;
-        Watcher watcher = new Watcher(stream, id, query, range);
+        Watcher watcher = new Watcher(stream, id, query, range, reader.compactRevision());
         stream.watchers.put(id, watcher);
         // Must precede reading the published revision; see onPublished().
         watcherCount++;
@@ -508,6 +546,7 @@ public final class WatchHub implements AutoCloseable {
                         : Math.max(revision + 1, query.startRevision());
         if (startsInPast) addUnsynced(watcher);
         else addSynced(watcher);
+        if (startsInPast && watcher.nextRevision < watcher.compactRevision) endCompacted(watcher);
         return id;
     }
 
@@ -572,6 +611,13 @@ public final class WatchHub implements AutoCloseable {
         memory.removeWatcher(watcher.query);
         watcherCount--;
         if (watcherCount == 0) setLastDispatched(null);
+    }
+
+    private void endCompacted(Watcher watcher) {
+        end(watcher);
+        watcher.stream.watchers.remove(watcher.id);
+        watcher.stream.enqueueControl(
+                new WatchMessage.Compacted(watcher.id, reader.compactRevision()));
     }
 
     boolean queueProgress(WatchStream stream) {
@@ -692,10 +738,10 @@ public final class WatchHub implements AutoCloseable {
         if (events == null || pending.eventBytes > MAX_SMALL_MESSAGE_BYTES) return null;
         if (!query.prevKv()) return events;
         while (true) {
-            long compactRevision = reader.compactRevision();
+            long compactRevision = reader.oldestRevision(pending.watcher);
             List<WatchEvent> loaded =
                     seqLock.read(() -> withPrevious(events, query, compactRevision));
-            if (compactRevision != reader.compactRevision()) continue;
+            if (compactRevision != reader.oldestRevision(pending.watcher)) continue;
             return loaded.isEmpty() ? null : loaded;
         }
     }
@@ -775,11 +821,7 @@ public final class WatchHub implements AutoCloseable {
             }
         }
         for (Watcher watcher : batch.compactedWatchers) {
-            if (watcher.state != Watcher.State.UNSYNCED) continue;
-            end(watcher);
-            watcher.stream.watchers.remove(watcher.id);
-            watcher.stream.enqueueControl(
-                    new WatchMessage.Compacted(watcher.id, batch.compactRevision));
+            if (watcher.state == Watcher.State.UNSYNCED) endCompacted(watcher);
         }
         for (Watcher watcher : watchers) {
             if (watcher.state != Watcher.State.UNSYNCED) continue;

@@ -11,6 +11,7 @@ import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A set of watches that share one ordered sequence of messages for a single consumer.
@@ -19,7 +20,7 @@ import java.util.TreeMap;
  * callback. Events are buffered in a bounded queue. When the queue is full, or its events are
  * evicted, the watchers become unsynced and later catch up from the history, at the consumer's
  * pace. A slow consumer therefore uses bounded memory, blocks no other thread, and misses events
- * only if they are compacted.
+ * only if physical compaction stops waiting for it.
  *
  * <p>Calls to {@link #next} must be serialized. All other methods are thread-safe.
  */
@@ -71,6 +72,9 @@ public final class WatchStream implements AutoCloseable {
     private boolean hasUnsyncedWatchers;
     private boolean parked = true;
 
+    /** The first revision of the message that is being delivered, if it has events. */
+    private long deliveringRevision = Long.MAX_VALUE;
+
     /**
      * The number of messages to deliver before the next history read. Synced and unsynced watchers
      * take turns, so that neither starves.
@@ -84,6 +88,9 @@ public final class WatchStream implements AutoCloseable {
 
     /** Whether the consumer has made progress, or had nothing to do, since the last eviction. */
     private volatile boolean active;
+
+    /** How often a waiting compaction has checked this stream since it last made progress. */
+    private final AtomicInteger checksWithoutProgress = new AtomicInteger();
 
     WatchStream(WatchHub hub, Runnable onAvailable) {
         this.hub = hub;
@@ -152,8 +159,8 @@ public final class WatchStream implements AutoCloseable {
 
     private @Nullable WatchMessage poll() {
         setCursor(null);
-        markActive();
         while (true) {
+            markActive();
             Queued next;
             synchronized (queueLock) {
                 boolean readHistory =
@@ -245,6 +252,7 @@ public final class WatchStream implements AutoCloseable {
     private @Nullable Queued dequeue() {
         Queued message = queue.poll();
         if (message != null) onRemoved(message);
+        deliveringRevision = firstRevision(message);
         if (messagesBeforeHistory > 0) messagesBeforeHistory--;
         return message;
     }
@@ -311,6 +319,31 @@ public final class WatchStream implements AutoCloseable {
 
     void markActive() {
         if (!active) active = true;
+        if (checksWithoutProgress.get() > 0) checksWithoutProgress.set(0);
+    }
+
+    /**
+     * Returns whether the consumer may have to read a revision up to the given one, and has not
+     * stalled. The caller must hold the hub's lock.
+     */
+    boolean blocksCompaction(long revision) {
+        if (checksWithoutProgress.get() > 1) return false;
+        synchronized (queueLock) {
+            if (deliveringRevision <= revision) return true;
+            for (Queued message : queue) {
+                if (firstRevision(message) <= revision) return true;
+            }
+        }
+        return unsyncedWatchers.values().stream().anyMatch(w -> w.nextRevision <= revision);
+    }
+
+    /** See {@link WatchHub#checkProgress}. The caller must hold the hub's lock. */
+    void checkProgress(long revision) {
+        if (blocksCompaction(revision)) checksWithoutProgress.incrementAndGet();
+    }
+
+    private static long firstRevision(@Nullable Queued message) {
+        return message instanceof PendingEvents events ? events.firstRevision : Long.MAX_VALUE;
     }
 
     /** Returns whether the stream has been active since the previous call. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * new      -&gt; UNSYNCED   it starts at or before the current revision
  * SYNCED   -&gt; UNSYNCED   its events are not queued or are evicted, or a snapshot is installed
  * UNSYNCED -&gt; SYNCED     it has caught up with the dispatcher
- * UNSYNCED -&gt; ENDED      revisions that it needs are compacted
+ * UNSYNCED -&gt; ENDED      physical compaction has stopped waiting for it
  * any      -&gt; ENDED      it is canceled, or its stream is closed
  * </pre>
  *
@@ -30,6 +30,9 @@ final class Watcher {
     final long id;
     final WatchQuery query;
     final KeyRange range;
+
+    /** The compact revision when the watch was created. It never sees anything older. */
+    final long compactRevision;
 
     @SuppressWarnings("NullAway.Init") // set by WatchHub when it registers the watcher
     State state;
@@ -49,11 +52,12 @@ final class Watcher {
     /** The message that an {@link EventMatcher} is building; otherwise null. */
     @Nullable PendingEvents collected;
 
-    Watcher(WatchStream stream, long id, WatchQuery query, KeyRange range) {
+    Watcher(WatchStream stream, long id, WatchQuery query, KeyRange range, long compactRevision) {
         this.stream = stream;
         this.id = id;
         this.query = query;
         this.range = range;
+        this.compactRevision = compactRevision;
     }
 
     boolean accepts(WatchEvent event) {

@@ -153,7 +153,7 @@ class WatchMemoryTest {
     }
 
     @Test
-    void compactionWaitsForCursorUntilItsPinIsRevoked() {
+    void compactionWaitsForCursorUntilItsTimeIsUp() {
         putKeys(50);
         WatchClient client = watchPrefix("k", 0, true);
         deleteKeys();

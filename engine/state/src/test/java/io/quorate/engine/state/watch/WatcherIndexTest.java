@@ -54,7 +54,7 @@ class WatcherIndexTest {
             byte[] key =
                     ByteBuffer.allocate(4).putInt(sequence.nextInt() ^ Integer.MIN_VALUE).array();
             WatchQuery query = WatchQuery.range(key, Requests.UNBOUNDED_RANGE_END, 0);
-            index.add(new Watcher(null, 1, query, KeyRange.of(key, query.rangeEnd())));
+            index.add(new Watcher(null, 1, query, KeyRange.of(key, query.rangeEnd()), -1));
         }
         List<Watcher> visited = new ArrayList<>();
         index.visit(new byte[] {-1, -1, -1, -1}, visited::add);
@@ -74,7 +74,7 @@ class WatcherIndexTest {
                 };
         WatchQuery query = WatchQuery.range(randomKey(), end, 0);
         KeyRange range = KeyRange.of(query.key(), query.rangeEnd());
-        Watcher watcher = new Watcher(null, 1, query, range);
+        Watcher watcher = new Watcher(null, 1, query, range, -1);
         watchers.add(watcher);
         index.add(watcher);
     }

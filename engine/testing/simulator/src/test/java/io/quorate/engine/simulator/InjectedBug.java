@@ -138,6 +138,10 @@ enum InjectedBug {
             "state.apply(command, request.caller(), position, inlineBytes)",
             "state.apply(command, proposal != null ? request.caller() : state.auth().root(),"
                     + " position, inlineBytes)"),
+    COMPACTION_OVERTAKES_WATCHERS(
+            "state/src/main/java/io/quorate/engine/state/watch/HistoryReader.java",
+            "return pins.oldestRevision();",
+            "return compactRevision();"),
     JOINER_REJECTS_ITS_EARLIER_STATE(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",

@@ -24,6 +24,9 @@ final class SimulatedStore implements StateStore {
     private final VirtualDisk disk;
     private boolean installing;
 
+    /** The number of snapshots that have replaced the state. */
+    int installCount;
+
     SimulatedStore(VirtualDisk disk) {
         this.disk = disk;
     }
@@ -226,6 +229,7 @@ final class SimulatedStore implements StateStore {
         @Override
         public void commit() {
             disk.install(editor.build(position));
+            installCount++;
             close();
         }
 

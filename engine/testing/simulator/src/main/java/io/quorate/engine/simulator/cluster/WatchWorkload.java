@@ -1,6 +1,8 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
@@ -16,9 +18,16 @@ import java.util.Map;
 /**
  * Watches all keys on each member, resuming after restarts. Checks that each watch delivers every
  * revision once and in order, with the same events as all other watches.
+ *
+ * <p>Also checks liveness: compaction takes neither an event nor a previous value from a watcher
+ * that keeps reading. Some watchers lag, and their undelivered events are evicted.
  */
 final class WatchWorkload {
     private static final byte[] ALL_KEYS = {0};
+    private static final long MAX_LAG_NANOS = 300_000_000;
+
+    /** Physical compaction waits at least this long for a watcher. */
+    private static final long GRACE_NANOS = 10_000_000_000L;
 
     private final SimulatedCluster cluster;
     private final Map<Long, String> eventsByRevision = new HashMap<>();
@@ -43,33 +52,72 @@ final class WatchWorkload {
         @SuppressWarnings("NullAway.Init")
         private WatchStream stream;
 
+        private final boolean lagging;
         private boolean scheduled;
+
+        /** The compact revision when the watch was created. */
+        private long initialCompactRevision;
+
+        // The member's clock and its number of snapshots when the watcher was last up to date.
+        private long upToDateNanos;
+        private int upToDateInstallCount;
 
         private Watcher(WatchWorkload workload, NodeIncarnation incarnation) {
             this.workload = workload;
             this.incarnation = incarnation;
+            this.lagging = workload.cluster.random().nextInt(4) == 0;
         }
 
         private void createWatch(long startRevision) {
-            stream.create(0, WatchQuery.range(ALL_KEYS, ALL_KEYS, startRevision));
+            initialCompactRevision = incarnation.node().state().compactRevision();
+            stream.create(
+                    0,
+                    new WatchQuery(
+                            ALL_KEYS, ALL_KEYS, startRevision, false, false, true, false, false));
         }
 
         private void wake() {
             if (!scheduled) {
                 scheduled = true;
+                long lagNanos = lagging ? workload.cluster.random().nextLong(MAX_LAG_NANOS) : 0;
                 workload.cluster
                         .scheduler()
-                        .schedule(1 + incarnation.randomDelayNanos(), incarnation, this);
+                        .schedule(1 + lagNanos + incarnation.randomDelayNanos(), incarnation, this);
             }
         }
 
         @Override
         public void run() {
             scheduled = false;
+            StateMachine state = incarnation.node().state();
+            if (lagging) evictUndeliveredEvents(state);
             WatchMessage message = stream.next();
             while (message != null) {
                 handle(message);
                 message = stream.next();
+            }
+            if (incarnation.machine().lastWatchedRevision >= state.revision()) {
+                upToDateNanos = incarnation.nanoTime();
+                upToDateInstallCount = incarnation.store().installCount;
+            }
+        }
+
+        /** Acts as a response that needs all the memory. */
+        private static void evictUndeliveredEvents(StateMachine state) {
+            MemoryPool responses = state.memoryBudget().responses();
+            long bytes = responses.capacityBytes();
+            var _ = responses.acquire(bytes).thenRun(() -> responses.release(bytes));
+            state.watches().evictIfContended();
+        }
+
+        /** Fails unless the watch has no claim to a revision that it could not read. */
+        private void checkMayLose(long revision) {
+            if (revision >= initialCompactRevision
+                    && incarnation.nanoTime() - upToDateNanos < GRACE_NANOS
+                    && incarnation.store().installCount == upToDateInstallCount) {
+                throw new InvariantViolationError(
+                        "watch liveness: the watch on %s kept reading, but lost revision %d"
+                                .formatted(incarnation, revision));
             }
         }
 
@@ -85,6 +133,9 @@ final class WatchWorkload {
                             text.setLength(0);
                         }
                         revision = event.revision();
+                        if (!event.isCreate() && event.previousKeyValue() == null) {
+                            checkMayLose(revision - 1);
+                        }
                         text.append(formatEvent(event));
                         workload.notifyLeaseWorkloadIfDelete(event);
                     }
@@ -106,6 +157,7 @@ final class WatchWorkload {
                                                 machine.lastWatchedRevision,
                                                 compactRevision));
                     }
+                    checkMayLose(machine.lastWatchedRevision + 1);
                     machine.lastWatchedRevision = compactRevision - 1;
                     createWatch(compactRevision);
                 }
