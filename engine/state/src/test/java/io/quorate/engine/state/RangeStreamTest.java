@@ -162,6 +162,7 @@ class RangeStreamTest {
     @Tag("KV-29")
     void rejectsCustomSortAndRevisionFilters() {
         assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, Order.ASCEND));
+        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, Order.NONE));
         assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.KEY, Order.DESCEND));
         assertRejected(EtcdError.STREAM_FILTERS, all().modRevisionBetween(1, 0));
         assertRejected(EtcdError.KEY_NOT_PROVIDED, range("", "\0"));

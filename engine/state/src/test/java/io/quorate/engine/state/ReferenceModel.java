@@ -128,17 +128,12 @@ final class ReferenceModel {
         if (query.countOnly()) return new RangeResult(currentRevision(), List.of(), false, count);
         List<KeyValue> kvs =
                 new ArrayList<>(visibleRecords.stream().map(StoredRecord::kv).toList());
-        if (limitsBeforeSort(query)) kvs = kvs.subList(0, (int) Math.min(count, query.limit() + 1));
         kvs.removeIf(kv -> !passesFilters(kv, query));
         kvs.sort(comparator(query));
         boolean more = query.limit() > 0 && kvs.size() > query.limit();
         if (more) kvs = kvs.subList(0, (int) query.limit());
-        if (query.keysOnly()) kvs = kvs.stream().map(kv -> withoutValue(kv, query)).toList();
+        if (query.keysOnly()) kvs = kvs.stream().map(ReferenceModel::withoutValue).toList();
         return new RangeResult(currentRevision(), kvs, more, count);
-    }
-
-    private static boolean limitsBeforeSort(RangeQuery query) {
-        return query.limit() > 0 && query.hasDefaultOrder() && !query.hasRevisionFilters();
     }
 
     private static boolean passesFilters(KeyValue kv, RangeQuery query) {
@@ -162,14 +157,14 @@ final class ReferenceModel {
         return query.order() == RangeQuery.Order.DESCEND ? comparator.reversed() : comparator;
     }
 
-    private static KeyValue withoutValue(KeyValue kv, RangeQuery query) {
+    private static KeyValue withoutValue(KeyValue kv) {
         return new KeyValue(
                 kv.key(),
                 kv.createRevision(),
                 kv.modRevision(),
                 kv.version(),
                 new byte[0],
-                query.sortTarget() == RangeQuery.SortTarget.VALUE ? kv.lease() : 0);
+                kv.lease());
     }
 
     private Result grant(Command.LeaseGrant grant) {

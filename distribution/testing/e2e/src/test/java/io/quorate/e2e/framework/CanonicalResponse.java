@@ -40,7 +40,8 @@ import java.util.concurrent.TimeoutException;
  * <p>Normalization removes what may legitimately differ: the header's {@code cluster_id}, {@code
  * member_id} and {@code raft_term}; a lease's remaining TTL; the order of leases and of a lease's
  * keys; the order of ties in a sorted range, and which of them a limit includes; the chunk sizes of
- * a streamed range; and gRPC's own error text for an oversized message.
+ * a streamed range; the leases in a keys-only range, which etcd 3.7 omits; and gRPC's own error
+ * text for an oversized message.
  */
 public record CanonicalResponse(String code, String text) {
     private static final int TIMEOUT_SECONDS = 60;
@@ -235,8 +236,12 @@ public record CanonicalResponse(String code, String text) {
     static RangeResponse normalize(RangeRequest request, RangeResponse response) {
         RangeResponse.Builder normalized = response.toBuilder();
         if (response.hasHeader()) normalized.setHeader(normalize(response.getHeader()));
-        if (request.getSortTarget() == RangeRequest.SortTarget.KEY) return normalized.build();
-        normalized.clearKvs().addAllKvs(normalizeTies(request, response));
+        if (request.getSortTarget() != RangeRequest.SortTarget.KEY) {
+            normalized.clearKvs().addAllKvs(normalizeTies(request, response));
+        }
+        if (request.getKeysOnly()) {
+            normalized.getKvsBuilderList().forEach(KeyValue.Builder::clearLease);
+        }
         return normalized.build();
     }
 

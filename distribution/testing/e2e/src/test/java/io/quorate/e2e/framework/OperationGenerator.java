@@ -80,9 +80,7 @@ public final class OperationGenerator {
         int roll = random.nextInt(useLeases ? 1000 : 950);
         if (roll < 300) return new ApiOperation.Put(randomPut(randomKey()));
         if (roll < 560) return new ApiOperation.Range(maybeWithInvalidSort(randomRange()));
-        if (roll < 610) {
-            return new ApiOperation.RangeStream(withKeyOrder(maybeWithInvalidSort(randomRange())));
-        }
+        if (roll < 610) return new ApiOperation.RangeStream(maybeWithInvalidSort(randomRange()));
         if (roll < 690) return new ApiOperation.Delete(randomDelete());
         if (roll < 930) return new ApiOperation.Txn(randomTxn());
         if (roll < 940) return new ApiOperation.Compact(randomCompaction());
@@ -200,6 +198,11 @@ public final class OperationGenerator {
         if (oneIn(2)) range.setLimit(random.nextInt(8) - 1);
         if (oneIn(3)) {
             range.setSortOrderValue(random.nextInt(3)).setSortTargetValue(random.nextInt(5));
+            if (!INCLUDE_KNOWN_DIFFERENCES
+                    && range.getSortOrder() == RangeRequest.SortOrder.NONE
+                    && range.getSortTarget() != RangeRequest.SortTarget.KEY) {
+                range.setSortOrder(RangeRequest.SortOrder.ASCEND);
+            }
         }
         if (INCLUDE_KNOWN_DIFFERENCES) range = maybeWithInvalidSort(range.build()).toBuilder();
         if (oneIn(10)) range.setMinModRevision(randomRetainedRevision());
@@ -207,17 +210,6 @@ public final class OperationGenerator {
         if (oneIn(10)) range.setMinCreateRevision(randomRetainedRevision());
         if (oneIn(10)) range.setMaxCreateRevision(randomRetainedRevision());
         return range.build();
-    }
-
-    /**
-     * Restricts streamed ranges to key order. Otherwise each chunk is sorted separately and resumes
-     * after its last key, which is unspecified among ties.
-     */
-    private static RangeRequest withKeyOrder(RangeRequest request) {
-        boolean hasNoSortOrder =
-                request.getSortOrder() == RangeRequest.SortOrder.NONE
-                        && request.getSortTarget() != RangeRequest.SortTarget.UNRECOGNIZED;
-        return hasNoSortOrder ? request.toBuilder().clearSortTarget().build() : request;
     }
 
     /** Occasionally gives the request an invalid sort order or target. */

@@ -56,12 +56,9 @@ public record RangeQuery(
                 maxCreateRevision);
     }
 
-    /**
-     * Returns whether the keys can be fetched in index order. As in etcd, this includes the order
-     * NONE with a sort target other than KEY, for which the limit is applied before sorting.
-     */
+    /** Returns whether the result is in ascending key order. */
     public boolean hasDefaultOrder() {
-        return order == Order.NONE || (sortTarget == SortTarget.KEY && order == Order.ASCEND);
+        return sortTarget == SortTarget.KEY && order != Order.DESCEND;
     }
 
     /** Returns whether the index is scanned backward. */
@@ -91,7 +88,7 @@ public record RangeQuery(
                 || maxCreateRevision != 0;
     }
 
-    /** The sort order. The ordinals are the protobuf enum numbers. */
+    /** The sort order, where NONE means ASCEND. The ordinals are the protobuf enum numbers. */
     public enum Order {
         NONE,
         ASCEND,

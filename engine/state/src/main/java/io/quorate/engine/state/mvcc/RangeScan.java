@@ -60,10 +60,7 @@ public final class RangeScan {
             maxKeyBytes = Math.max(maxKeyBytes, entry.key.length);
             maxRecordBytes = Math.max(maxRecordBytes, entry.recordBytes());
         }
-        // As in etcd, the order NONE sorts only the first limit + 1 keys, unless there are filters.
-        boolean sortsAllKeys =
-                query.needsSort() && (!query.hasDefaultOrder() || query.hasRevisionFilters());
-        return sortsAllKeys || !more();
+        return query.needsSort() || !more();
     }
 
     /** Returns the number of key-values in the result. */
@@ -116,21 +113,19 @@ public final class RangeScan {
     byte[] element(IndexEntry entry, RecordReader records) {
         if (range.lease() != 0) return entry.key;
         if (!query().keysOnly()) return record(entry, records);
-        // etcd's index has no leases, so it returns one only if it had to read the value anyway.
-        long lease = sortsByValue() ? entry.lease() : 0;
         return KeyValueCodec.encode(
                 entry.key,
                 entry.createRevision(),
                 entry.mainRevision,
                 entry.version(),
                 EMPTY,
-                lease);
+                entry.lease());
     }
 
     int elementBytes(IndexEntry entry) {
         if (range.lease() != 0) return entry.key.length;
         if (!query().keysOnly()) return entry.recordBytes();
-        return KeyValueCodec.sizeWithoutValue(entry, sortsByValue() ? entry.lease() : 0);
+        return KeyValueCodec.sizeWithoutValue(entry);
     }
 
     byte[] record(IndexEntry entry, RecordReader records) {

@@ -190,13 +190,15 @@ public final class ReadTxn {
         return KeyValueCodec.decode(entry, recordReader.read(entry, revision));
     }
 
-    /**
-     * Builds a key-value from the index alone. The lease is omitted, because etcd's index does not
-     * have it.
-     */
+    /** Builds a key-value from the index alone. It has the lease, as in etcd 3.6 but not 3.7. */
     private static KeyValue withoutValue(IndexEntry entry) {
         return new KeyValue(
-                entry.key, entry.createRevision(), entry.mainRevision, entry.version(), EMPTY, 0);
+                entry.key,
+                entry.createRevision(),
+                entry.mainRevision,
+                entry.version(),
+                EMPTY,
+                entry.lease());
     }
 
     /** Collects the entries of a result, until the limit or the budget is exceeded. */

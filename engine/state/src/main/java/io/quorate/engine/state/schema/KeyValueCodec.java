@@ -68,13 +68,13 @@ public final class KeyValueCodec {
         return encode(key, 0, 0, 0, EMPTY, 0);
     }
 
-    /** Returns the length of an entry's record with an empty value and the given lease. */
-    public static int sizeWithoutValue(IndexEntry entry, long lease) {
+    /** Returns the length of an entry's record with an empty value. */
+    public static int sizeWithoutValue(IndexEntry entry) {
         return bytesFieldSize(entry.key)
                 + varintFieldSize(entry.createRevision())
                 + varintFieldSize(entry.mainRevision)
                 + varintFieldSize(entry.version())
-                + varintFieldSize(lease);
+                + varintFieldSize(entry.lease());
     }
 
     /** Returns the tag and the length of a length-delimited field with a number from 1 to 15. */

@@ -182,6 +182,17 @@ class KvOperationsTest {
     }
 
     @Test
+    @Tag("KV-13")
+    void keysOnlyReturnsTheLease() {
+        fixture.apply(new Command.LeaseGrant(7, 1000));
+        fixture.apply(new Command.Put(bytes("a"), Requests.EMPTY, 7, false, false, false));
+        for (SortTarget target : SortTarget.values()) {
+            Requests.QueryBuilder query = all().keysOnly().sort(target, Order.NONE);
+            assertEquals(7, fixture.range(query).kvs().getFirst().lease(), target.name());
+        }
+    }
+
+    @Test
     @Tag("KV-14")
     @Tag("KV-15")
     @Tag("SE-17")
@@ -203,11 +214,11 @@ class KvOperationsTest {
 
     @Test
     @Tag("KV-14")
-    void limitAppliesBeforeSortWhenOrderIsNone() {
+    void sortTargetWithoutOrderIsAscending() {
         fixture.put("c", "1");
         fixture.put("b", "1");
         fixture.put("a", "1");
-        assertEquals("b", fixture.keys(all().sort(SortTarget.CREATE, Order.NONE).limit(1)));
+        assertEquals("c", fixture.keys(all().sort(SortTarget.CREATE, Order.NONE).limit(1)));
         assertEquals("c", fixture.keys(all().sort(SortTarget.CREATE, Order.ASCEND).limit(1)));
     }
 
