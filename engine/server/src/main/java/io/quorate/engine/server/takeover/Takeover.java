@@ -1,6 +1,7 @@
 package io.quorate.engine.server.takeover;
 
 import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
@@ -98,6 +99,12 @@ public final class Takeover {
                             backups.stream().map(Path::toString).toList(),
                             "took",
                             Duration.ofNanos(System.nanoTime() - startNanos)));
+            LOG.log(
+                    WARNING,
+                    "the data directory is no longer in etcd's format; disable tools that inspect"
+                            + " etcd's files, such as etcd-backup-restore, which can take it for"
+                            + " corrupt and delete it",
+                    LogFields.of("data-dir", layout.dataDir()));
         }
     }
 
