@@ -213,7 +213,8 @@ class SnapshotInstallTest {
             try {
                 message = WatchClient.load(message);
             } catch (EtcdException compacted) {
-                // An install has removed the message's revisions. Resume the watch, as a client would.
+                // An install has removed the message's revisions. Resume the watch, as a client
+                // would.
                 assertEquals(EtcdError.COMPACTED, compacted.error());
                 stream.cancel(watchId);
                 watchId = createWatch(stream, nextRevision);
