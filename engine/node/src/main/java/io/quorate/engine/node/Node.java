@@ -278,7 +278,7 @@ public final class Node implements AutoCloseable {
      * fails with the error of the check, or else completes as for {@link #propose}.
      *
      * <p>Only the leader knows a learner's progress, so other members forward a promotion to it.
-     * They fail with NO_LEADER if they know no leader, and with TIMEOUT if it is unreachable.
+     * They fail with NO_LEADER if none is elected in time, and with TIMEOUT if it is unreachable.
      *
      * @param change a MemberAdd, MemberRemove, MemberUpdate or MemberPromote
      */
@@ -380,7 +380,8 @@ public final class Node implements AutoCloseable {
 
     /**
      * Renews a lease, normally without writing to the log. A follower forwards the request to the
-     * leader. If the lease has expired, the future waits for its revocation.
+     * leader. If the lease has expired, the future waits for its revocation. The result reflects
+     * every grant and revocation that was visible on any member before the call.
      *
      * @return the TTL in seconds, or 0 if the lease does not exist. Fails with an {@link
      *     io.quorate.engine.state.model.EtcdException} if no leader responds in time: TIMEOUT,
@@ -433,7 +434,7 @@ public final class Node implements AutoCloseable {
         return components.readLimit.start(() -> components.leases.timeToLive(id));
     }
 
-    /** Returns the IDs of all leases. The leader sorts them by expiry time. */
+    /** Returns the IDs of the leases in the local state. The leader sorts them by expiry time. */
     public List<Long> leaseIds() {
         return components.leases.leaseIds();
     }
@@ -537,6 +538,17 @@ public final class Node implements AutoCloseable {
     /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
         return components.raftLoop.view().leader();
+    }
+
+    /**
+     * Returns whether this member knows a leader or is within the time allowed for an election.
+     * That time ends two election timeouts after the last contact with the previous leader, which
+     * is how long an etcd follower may still regard it as the leader. A request that requires a
+     * leader is accepted while this is true, and waits for the election like any other.
+     */
+    public boolean expectsLeader() {
+        return leader() != 0
+                || components.raftLoop.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
 
     /**

@@ -9,6 +9,7 @@ import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.node.apply.CompactionScheduler;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.RaftMemory;
+import io.quorate.engine.node.lease.LeaderConfirmation;
 import io.quorate.engine.node.lease.LeaseForwarder;
 import io.quorate.engine.node.lease.LeaseManager;
 import io.quorate.engine.node.lease.Lessor;
@@ -481,6 +482,11 @@ final class NodeComponents {
                     public CompletableFuture<Void> confirmLeader() {
                         return inbox.confirmLeader();
                     }
+
+                    @Override
+                    public long appliedIndex() {
+                        return applyLoop.applied().index();
+                    }
                 },
                 metrics.leases,
                 nanoTime,
@@ -675,6 +681,16 @@ final class NodeComponents {
         @Override
         public void onLeadershipLost() {
             lessor.demote();
+        }
+
+        @Override
+        public void onLeaderAppend(List<Entry> entries) {
+            lessor.onAppended(entries);
+        }
+
+        @Override
+        public long revocationDelayNanos() {
+            return LeaderConfirmation.revocationDelayNanos(config.electionTimeout().toNanos());
         }
 
         @Override

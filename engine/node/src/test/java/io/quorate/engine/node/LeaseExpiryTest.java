@@ -286,6 +286,28 @@ class LeaseExpiryTest {
         assertEquals(0, await(member.node.renewLease(8)));
     }
 
+    /** A follower could apply and acknowledge the revocation while this member is stalled. */
+    @Test
+    @Tag("SE-77")
+    void renewalWaitsForCommittedRevocationOfItsOwnLeaseOnly() {
+        grant(7, 10);
+        grant(8, 10);
+        long revision = member.node.state().revision();
+        store.stall();
+        var blockedWrite = member.put("k", "v");
+        TestCluster.until(() -> member.node.state().revision() > revision);
+        long revocationIndex = member.node.committedIndex() + 1;
+        var revocation = member.node.propose(new Command.LeaseRevoke(7));
+        TestCluster.until(() -> member.node.committedIndex() >= revocationIndex);
+        CompletableFuture<Long> renewal = member.node.renewLease(7);
+        assertEquals(10, await(member.node.renewLease(8)));
+        assertFalse(renewal.isDone());
+        store.release();
+        assertEquals(0, await(renewal));
+        await(blockedWrite);
+        await(revocation);
+    }
+
     @Test
     void renewalFailsWithStoppedOnShutdown() {
         grant(7, 10);

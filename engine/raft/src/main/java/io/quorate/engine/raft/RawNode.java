@@ -440,6 +440,11 @@ public final class RawNode {
         return raft.roleHandler instanceof Leader && raft.hardState().term() == term;
     }
 
+    /** Returns the current term. */
+    public long term() {
+        return raft.term;
+    }
+
     /** Returns the commit index, including changes that no {@link Ready} has reported yet. */
     public long commitIndex() {
         return raft.log.committed();

@@ -14,6 +14,8 @@ import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.LeaseLeasesRequest;
+import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.api.proto.MaintenanceGrpc;
@@ -70,6 +72,14 @@ final class FollowerServingIT extends ClusterTestBase {
             assertEquals(0, keepAlive(server, 77));
             assertEquals(-1, timeToLive(server, 77).getTTL());
         }
+        // A grant or revocation through one member is visible at once through the others.
+        for (EtcdServer server : servers) {
+            long otherId = leaseStub(follower).leaseGrant(grantRequest(60)).getID();
+            assertEquals(2, leaseCount(server));
+            leaseStub(follower).leaseRevoke(LeaseRevokeRequest.newBuilder().setID(otherId).build());
+            assertEquals(0, keepAlive(server, otherId));
+            assertEquals(1, leaseCount(server));
+        }
         // A request that arrives during an election completes once there is a new leader.
         leader.close();
         assertEquals(600, keepAlive(follower, id));
@@ -105,6 +115,12 @@ final class FollowerServingIT extends ClusterTestBase {
 
     private LeaseGrpc.LeaseBlockingStub leaseStub(EtcdServer server) {
         return LeaseGrpc.newBlockingStub(channel(server)).withDeadlineAfter(60, TimeUnit.SECONDS);
+    }
+
+    private int leaseCount(EtcdServer server) {
+        return leaseStub(server)
+                .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
+                .getLeasesCount();
     }
 
     private static LeaseGrantRequest grantRequest(long ttlSeconds) {
@@ -233,7 +249,7 @@ final class FollowerServingIT extends ClusterTestBase {
         }
 
         servers.get(1).close();
-        await(() -> survivor.node().leader() == 0);
+        await(() -> !survivor.node().expectsLeader());
         HttpURLConnection healthConnection =
                 (HttpURLConnection) URI.create(url.text() + "/health").toURL().openConnection();
         assertEquals(503, healthConnection.getResponseCode());

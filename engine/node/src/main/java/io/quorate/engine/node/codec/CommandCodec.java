@@ -231,12 +231,30 @@ public final class CommandCodec {
      * @throws InvalidProtocolBufferException if the data is malformed
      */
     public static long requestId(byte[] data) throws InvalidProtocolBufferException {
+        return nestedId(data, InternalRaftRequest.HEADER_FIELD_NUMBER);
+    }
+
+    /**
+     * Returns the ID of the lease that an entry revokes, without decoding the rest of it. Returns 0
+     * for other requests and for malformed data.
+     */
+    public static long revokedLeaseId(byte[] data) {
+        try {
+            return nestedId(data, InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER);
+        } catch (InvalidProtocolBufferException e) {
+            return 0;
+        }
+    }
+
+    /** Returns the ID in a header or a revocation, which is field 1 of both, or 0. */
+    private static long nestedId(byte[] data, int fieldNumber)
+            throws InvalidProtocolBufferException {
         try {
             CodedInputStream in = CodedInputStream.newInstance(data);
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                if (WireFormat.getTagFieldNumber(tag) == InternalRaftRequest.HEADER_FIELD_NUMBER) {
+                if (WireFormat.getTagFieldNumber(tag) == fieldNumber) {
                     in.readRawVarint32();
-                    return readHeaderId(in);
+                    return readId(in);
                 }
                 in.skipField(tag);
             }
@@ -248,7 +266,7 @@ public final class CommandCodec {
         }
     }
 
-    private static long readHeaderId(CodedInputStream in) throws IOException {
+    private static long readId(CodedInputStream in) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (WireFormat.getTagFieldNumber(tag) == RequestHeader.ID_FIELD_NUMBER) {
                 return in.readUInt64();

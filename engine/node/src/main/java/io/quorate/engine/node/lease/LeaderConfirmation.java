@@ -6,39 +6,56 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Shares one confirmation by a quorum among the renewals of half an election timeout. Thread-safe.
+ * A leader lease (Raft dissertation, section 6.4.1): one confirmation by a quorum covers the
+ * renewals of a fifth of an election timeout. Thread-safe.
  *
  * <p>A confirmation that was requested at time {@code t} shows that no later leader had been
- * elected by then. Every later leader adds an election timeout to each lease, so it honors all
- * renewals up to {@code t} plus that timeout, however quickly it is elected. The other half is a
- * margin for clock drift.
+ * elected by then. However quickly one is elected, no lease ends in its term before {@code t} plus
+ * {@link #revocationDelayNanos}: members hold back revocations for that long, and the new leader
+ * adds an election timeout to each lease.
  */
-final class LeaderConfirmation {
-    private record Request(long startNanos, CompletableFuture<Void> result) {}
+public final class LeaderConfirmation {
+    private record Request(long startNanos, CompletableFuture<Void> result) {
+        boolean isUsable(long now, long maxAgeNanos) {
+            return now - startNanos <= maxAgeNanos && !result.isCompletedExceptionally();
+        }
+    }
 
     private final Supplier<CompletableFuture<Void>> confirmLeader;
     private final long validityNanos;
     private volatile @Nullable Request lastRequest;
+    private volatile @Nullable Request previousRequest;
 
     LeaderConfirmation(Supplier<CompletableFuture<Void>> confirmLeader, long electionTimeoutNanos) {
         this.confirmLeader = confirmLeader;
-        this.validityNanos = electionTimeoutNanos / 2;
+        this.validityNanos = electionTimeoutNanos / 5;
     }
 
     /**
-     * Returns a confirmation, possibly still in progress, that covers a renewal. Concurrent callers
-     * may each request one.
+     * Returns how long a member must know the leader of a term before it proposes a revocation in
+     * that term. It exceeds the validity of a confirmation by 25%, as a margin for clock drift.
+     */
+    public static long revocationDelayNanos(long electionTimeoutNanos) {
+        return electionTimeoutNanos / 4;
+    }
+
+    /**
+     * Returns a confirmation, possibly still in progress, that covers a renewal. The next one is
+     * requested after half of the validity, so that frequent renewals never wait for a quorum.
+     * Concurrent callers may each request one.
      *
      * @param now the monotonic time of the renewal, in nanoseconds
      */
     CompletableFuture<Void> covering(long now) {
-        Request request = lastRequest;
-        if (request == null
-                || now - request.startNanos > validityNanos
-                || request.result.isCompletedExceptionally()) {
-            request = new Request(now, confirmLeader.get());
-            lastRequest = request;
+        Request last = lastRequest;
+        if (last == null || !last.isUsable(now, validityNanos / 2)) {
+            previousRequest = last;
+            last = new Request(now, confirmLeader.get());
+            lastRequest = last;
         }
-        return request.result;
+        Request previous = previousRequest;
+        return previous != null && previous.isUsable(now, validityNanos)
+                ? previous.result
+                : last.result;
     }
 }

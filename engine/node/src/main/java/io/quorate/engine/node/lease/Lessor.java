@@ -4,8 +4,10 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
+import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -20,10 +22,12 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -48,9 +52,17 @@ import java.util.function.LongSupplier;
  *       every revocation by an earlier leader that will ever be applied has been applied.
  * </ul>
  *
- * <p>A partitioned or paused leader may not know that it was deposed. It acknowledges a renewal
- * only if a quorum has recently confirmed its leadership, and the next leader adds more than that
- * time to every lease; see {@link LeaderConfirmation}.
+ * <p>Renewals are linearizable, although most of them wait neither for a quorum nor for the apply
+ * thread:
+ *
+ * <ul>
+ *   <li>A follower may apply and acknowledge a revocation before the leader applies it. The leader
+ *       therefore notes each revocation when it appends it ({@link #onAppended}). A renewal of such
+ *       a lease, like that of an unknown one, first waits for a read barrier.
+ *   <li>A partitioned or paused leader may not know that it was deposed. It acknowledges a renewal
+ *       only if a quorum has confirmed its leadership so recently that no lease can have ended in a
+ *       later term; see {@link LeaderConfirmation}.
+ * </ul>
  *
  * <p>The lessor thread scans for expired leases. Renewals and queries may come from any thread;
  * {@link #onApplied} is called on the apply thread.
@@ -75,6 +87,9 @@ public final class Lessor implements EventLoop {
     private final Mailbox<Event> mailbox = new Mailbox<>();
     private final AtomicBoolean tickPosted = new AtomicBoolean();
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+
+    /** The log index of each lease's last revocation, until the first tick after it is applied. */
+    private final Map<Long, Long> appendedRevocations = new ConcurrentHashMap<>();
 
     /** The queue that tracks applied grants and revocations; null on a follower. */
     private volatile @Nullable LeaseExpiryQueue trackingQueue;
@@ -136,6 +151,9 @@ public final class Lessor implements EventLoop {
          * that is another member, {@link #demote} is called first. Fails with TIMEOUT.
          */
         CompletableFuture<Void> confirmLeader();
+
+        /** Returns an index up to which {@link #onApplied} has been called. */
+        long appliedIndex();
     }
 
     /**
@@ -176,6 +194,14 @@ public final class Lessor implements EventLoop {
         }
         if (previousQueue != null) {
             previousQueue.close();
+        }
+    }
+
+    /** Called on the Raft thread with the entries that the leader appends, before it sends them. */
+    public void onAppended(List<Entry> entries) {
+        for (Entry entry : entries) {
+            long id = CommandCodec.revokedLeaseId(entry.data());
+            if (id != 0) appendedRevocations.put(id, entry.index());
         }
     }
 
@@ -240,12 +266,12 @@ public final class Lessor implements EventLoop {
     }
 
     private CompletableFuture<Long> renew(LeaseExpiryQueue queue, long id, long deadline) {
-        LeaseTimer timer = queue.timer(id);
+        // In this order, because a revocation is forgotten only after it has removed the timer. A
+        // missing timer may mean that the grant is committed but not yet applied.
+        LeaseTimer timer = appendedRevocations.containsKey(id) ? null : queue.timer(id);
         if (queue.isClosed()) {
             return renew(id, deadline);
         }
-        // A missing timer may mean that the grant is committed but not yet applied, so look again
-        // after a read barrier.
         return timer != null
                 ? renew(queue, timer, deadline)
                 : host.readBarrier()
@@ -429,6 +455,7 @@ public final class Lessor implements EventLoop {
 
     private void onTick() {
         tickPosted.set(false);
+        appendedRevocations.values().removeIf(index -> index <= host.appliedIndex());
         long now = nanoTime.getAsLong();
         failWaiters(waiter -> now - waiter.deadline >= 0, EtcdError.TIMEOUT);
         if (now - lastScanNanos >= SCAN_INTERVAL_NANOS) {

@@ -95,6 +95,17 @@ public final class LearnerPromoter {
      * @param token the caller's auth token, which the leader verifies; empty for none
      */
     public CompletableFuture<Result> promote(Command.MemberPromote change, String token) {
+        // A read barrier ends when there is a leader, or after the request timeout.
+        return host.leader() == 0
+                ? host.readBarrier()
+                        .exceptionally(_ -> null)
+                        .thenCompose(_ -> promoteThroughLeader(change, token))
+                : promoteThroughLeader(change, token);
+    }
+
+    /** Promotes a learner if this member is the leader, and otherwise forwards the request. */
+    private CompletableFuture<Result> promoteThroughLeader(
+            Command.MemberPromote change, String token) {
         if (host.leader() != memberId) {
             if (token.isEmpty() && state.auth().enabled()) {
                 // The leader cannot verify a caller that has authenticated by certificate. This

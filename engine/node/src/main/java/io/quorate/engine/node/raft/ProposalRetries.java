@@ -45,6 +45,11 @@ public final class ProposalRetries {
         }
     }
 
+    /** Holds back a proposal that was not submitted until the next tick. */
+    void postpone(PendingProposal proposal) {
+        attempts.add(new Attempt(proposal, Long.MAX_VALUE, ticks + 1));
+    }
+
     /**
      * Advances the clock by one tick, and removes and returns the proposals to submit again.
      *

@@ -26,6 +26,7 @@ import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.LogPosition;
 
@@ -103,6 +104,10 @@ public final class RaftLoop implements EventLoop {
     private long leaderReadyTerm;
     private boolean stopping;
     private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
+    private volatile long leaderContactAt;
+    // The last term whose leader was known, and the time from which it may revoke leases.
+    private long leaderTerm;
+    private long revocationsAllowedAt;
     private LogPosition applied;
     private volatile View view;
 
@@ -189,6 +194,12 @@ public final class RaftLoop implements EventLoop {
         /** Called when this member stops being the leader. */
         void onLeadershipLost();
 
+        /** Called with the entries that this member appends as the leader, before it sends them. */
+        void onLeaderAppend(List<Entry> entries);
+
+        /** Returns how long a deposed leader may renew leases after an election, at most. */
+        long revocationDelayNanos();
+
         /** Posts {@link RaftEvent.Signal#CAMPAIGN_EARLY} after the delay for a rank. */
         void scheduleEarlyCampaign(int rank);
 
@@ -217,6 +228,14 @@ public final class RaftLoop implements EventLoop {
     /** Returns the monotonic time at which this member last saw a new leader. */
     public OptionalLong leaderChangedAt() {
         return leaderChangedAt;
+    }
+
+    /**
+     * Returns whether this member has recently heard from its leader or, as the leader, from a
+     * peer. Thread-safe.
+     */
+    public boolean hadLeaderContactWithin(long nanos) {
+        return leaderChangedAt.isPresent() && nanoTime.getAsLong() - leaderContactAt < nanos;
     }
 
     /** Posts an event. Thread-safe. */
@@ -349,6 +368,7 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void stepPeerMessage(Message message) {
+        if (view.isLeader || message.from() == view.leader) leaderContactAt = nanoTime.getAsLong();
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         if (message.type() == MessageType.PROP && view.isLeader) pacer.addForwarded(message);
         else stepOrBuffer(message);
@@ -569,6 +589,8 @@ public final class RaftLoop implements EventLoop {
             }
             if (proposal.term() != 0 && !raft.isLeaderOf(proposal.term())) {
                 proposals.fail(proposal, EtcdError.NOT_LEADER);
+            } else if (proposal.command() instanceof Command.LeaseRevoke && !mayRevokeLeases()) {
+                retries.postpone(proposal);
             } else {
                 batch.add(proposal);
                 EntryType type =
@@ -593,6 +615,20 @@ public final class RaftLoop implements EventLoop {
         }
     }
 
+    /** Returns whether the leaders of earlier terms have certainly stopped renewing leases. */
+    private boolean mayRevokeLeases() {
+        return raft.term() == leaderTerm && nanoTime.getAsLong() - revocationsAllowedAt >= 0;
+    }
+
+    /** Starts the revocation delay. A member that starts as the only voter deposes no leader. */
+    private void onLeaderOfNewTerm() {
+        boolean startsAlone = leaderTerm == 0 && view.conf.voters().equals(List.of(memberId));
+        leaderTerm = view.term;
+        leaderContactAt = nanoTime.getAsLong();
+        revocationsAllowedAt =
+                leaderContactAt + (startsAlone ? 0 : callbacks.revocationDelayNanos());
+    }
+
     private void handleReady(Ready ready) {
         timelines.onReady(ready);
         if (ready.softState() != null) {
@@ -608,6 +644,8 @@ public final class RaftLoop implements EventLoop {
                             hardState.commit(),
                             view.conf);
         }
+        if (view.leader != 0 && view.term != leaderTerm) onLeaderOfNewTerm();
+        if (view.isLeader) callbacks.onLeaderAppend(ready.entries());
         for (var read : ready.readStates()) {
             reads.confirm(read, callbacks.appliedIndex(), nanoTime.getAsLong());
         }

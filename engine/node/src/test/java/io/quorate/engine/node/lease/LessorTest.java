@@ -85,7 +85,7 @@ class LessorTest {
         grant(7, 10);
         assertEquals(10, await(memberA.lessor.renew(7)));
         elect(memberB);
-        advanceClock(Duration.ofMillis(500));
+        advanceClock(Duration.ofMillis(200));
         assertEquals(10, await(memberA.lessor.renew(7)));
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 10, 10)), await(memberB.lessor.timeToLive(7)));
@@ -282,6 +282,11 @@ class LessorTest {
         @Override
         public CompletableFuture<Void> confirmLeader() {
             return leader == this ? CompletableFuture.completedFuture(null) : quorumConfirmation;
+        }
+
+        @Override
+        public long appliedIndex() {
+            return state.applied().index();
         }
 
         Proposal takeRejectedProposal() throws InterruptedException {

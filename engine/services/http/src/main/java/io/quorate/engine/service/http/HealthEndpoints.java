@@ -121,7 +121,7 @@ final class HealthEndpoints implements HttpService {
                 };
             }
         }
-        if (!serializable && node.leader() == 0) {
+        if (!serializable && !node.expectsLeader()) {
             return "RAFT NO LEADER";
         }
         String failureMessage =

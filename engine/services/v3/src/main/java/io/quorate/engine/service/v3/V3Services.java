@@ -92,11 +92,11 @@ public final class V3Services {
                 List.of(
                         authenticator,
                         new RequireLeaderInterceptor(
-                                () -> node.leader() != 0, node.electionTimeout().toNanos(), timer),
+                                node::expectsLeader, node.electionTimeout().toNanos(), timer),
                         new LearnerInterceptor(node::isLearner),
                         new PreconditionInterceptor(
                                 () -> node.state().clusterVersion().isPresent(),
-                                () -> node.leader() != 0,
+                                node::expectsLeader,
                                 metrics),
                         new MetricsInterceptor(
                                 services, settings.extensiveMetrics(), metrics, clock),

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.Node;
 import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.state.command.Command;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -210,9 +211,79 @@ class FailoverTest {
         await(1_000, grant::isDone);
         assertTrue(renewsWithin50Millis());
         rejectLeader();
-        run(550);
+        run(200);
         assertEquals(leader.id(), node(leader).leader());
         assertFalse(renewsWithin50Millis());
+    }
+
+    /** The old leader has a fresh confirmation, and does not learn that it was deposed. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void deposedLeaderDoesNotRenewALeaseThatItsSuccessorRevoked(int members) {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(members);
+            CompletableFuture<?> grant = node(leader).grantLease(7, 60);
+            leader.incarnation().scheduleReadyLoops();
+            await(1_000, grant::isDone);
+            assertTrue(renewsWithin50Millis(), "seed " + seed);
+            rejectLeader();
+            Machine follower = followers.get((int) (seed % followers.size()));
+            CompletableFuture<?> revocation = node(follower).propose(new Command.LeaseRevoke(7));
+            follower.incarnation().scheduleReadyLoops();
+            await(600, revocation::isDone);
+            revocation.join();
+            assertEquals(leader.id(), node(leader).leader(), "seed " + seed);
+            assertFalse(renewsWithin50Millis(), "seed " + seed);
+        }
+    }
+
+    @Test
+    void frequentRenewalsNeverWaitForAQuorum() {
+        seed = 1;
+        start(3);
+        CompletableFuture<?> grant = node(leader).grantLease(7, 60);
+        leader.incarnation().scheduleReadyLoops();
+        await(1_000, grant::isDone);
+        assertTrue(renewsWithin50Millis());
+        for (int i = 0; i < 200; i++) {
+            assertEquals(60, node(leader).renewLease(7).getNow(0L), "renewal " + i);
+            leader.incarnation().scheduleReadyLoops();
+            run(10);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void survivorsExpectALeaderThroughoutTheElection(boolean reported) {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(3);
+            long crashTime = cluster.scheduler().now();
+            leader.crash();
+            if (reported) cluster.network().reportDown(leader.id());
+            // After a silent failure, the election itself may come later than is allowed for it.
+            while (cluster.scheduler().now() - crashTime < 1_700 * MILLI) {
+                for (Machine follower : followers) {
+                    assertTrue(node(follower).expectsLeader(), "seed " + seed);
+                }
+                cluster.step();
+            }
+        }
+    }
+
+    @Test
+    void membersWithoutAQuorumExpectNoLeaderAfterTwoElectionTimeouts() {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(3);
+            rejectLeader();
+            followers.getLast().crash();
+            Node follower = node(followers.getFirst());
+            run(1_700);
+            assertEquals(0, follower.leader(), "seed " + seed);
+            assertTrue(follower.expectsLeader(), "seed " + seed);
+            run(500);
+            assertFalse(follower.expectsLeader(), "seed " + seed);
+            assertFalse(node(leader).expectsLeader(), "seed " + seed);
+        }
     }
 
     private boolean renewsWithin50Millis() {

@@ -3,6 +3,7 @@ package io.quorate.engine.service.v2.cluster;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
@@ -55,13 +56,17 @@ public final class MembersResource {
         return responses.jsonLine(200, json.endArray().endObject());
     }
 
-    /** Returns the leader. */
+    /** Returns the leader. Waits for a running election. */
     @GET
     @Path("leader")
     public Response leader(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
+        Node node = localMember.node();
+        if (node.leader() == 0 && node.expectsLeader()) {
+            node.readBarrier().exceptionally(_ -> null).join();
+        }
         Member leader =
-                findMember(localMember.node().leader())
+                findMember(node.leader())
                         .orElseThrow(() -> new HttpStatusException(503, "During election"));
         JsonWriter json = JsonWriter.goCompatible();
         writeMember(leader, json);

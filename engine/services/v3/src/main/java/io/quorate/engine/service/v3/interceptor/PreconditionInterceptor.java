@@ -48,7 +48,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
      * Creates the interceptor.
      *
      * @param clusterVersionKnown whether the cluster version is known
-     * @param hasLeader whether this member knows a leader
+     * @param hasLeader whether this member knows a leader or is waiting for a running election
      */
     public PreconditionInterceptor(
             BooleanSupplier clusterVersionKnown,

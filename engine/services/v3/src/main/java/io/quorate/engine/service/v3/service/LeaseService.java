@@ -120,14 +120,16 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     .requireReadOnKeys(caller, node.state().leaseKeys(request.getID()));
         }
         Optional<LeaseTimeToLive> timeToLive = node.leaseTimeToLive(request.getID()).join();
+        List<byte[]> keys = node.state().leaseKeys(request.getID());
+        // A lease that was revoked in the meantime must not appear alive without its keys.
+        if (node.state().lease(request.getID()).isEmpty()) timeToLive = Optional.empty();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder()
                         .setHeader(responses.header(node.state().revision()))
                         .setID(request.getID())
                         .setTTL(timeToLive.map(LeaseTimeToLive::remainingTtl).orElse(TTL_NOT_FOUND))
                         .setGrantedTTL(timeToLive.map(LeaseTimeToLive::grantedTtl).orElse(0L));
-        if (request.getKeys()) {
-            List<byte[]> keys = node.state().leaseKeys(request.getID());
+        if (request.getKeys() && timeToLive.isPresent()) {
             if (!fitsInline(keys)) return streamKeys(response.build(), caller, isCancelled);
             // Keys may have been attached, or permissions revoked, in the meantime.
             authenticator.authState().requireReadOnKeys(caller, keys);
@@ -177,6 +179,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 observer,
                 () -> {
                     Caller caller = requireUser();
+                    CallTrace.awaitReadBarrier(node);
                     return streamer.leases(() -> {
                         List<Long> ids = node.leaseIds();
                         requireReadOnLeaseKeys(caller, ids);
