@@ -138,6 +138,18 @@ enum InjectedBug {
             "state.apply(command, request.caller(), position, inlineBytes)",
             "state.apply(command, proposal != null ? request.caller() : state.auth().root(),"
                     + " position, inlineBytes)"),
+    RENEWAL_IGNORES_UNAPPLIED_REVOCATION(
+            "node/src/main/java/io/quorate/engine/node/lease/Lessor.java",
+            "appendedRevocations.containsKey(id) ? null : queue.timer(id);",
+            "queue.timer(id);"),
+    RENEWAL_NEVER_SERVED(
+            "node/src/main/java/io/quorate/engine/node/lease/Lessor.java",
+            "return timer != null && timer.isDue(nanoTime.getAsLong());",
+            "return timer != null;"),
+    RENEWED_LEASE_EXPIRES_LATE(
+            "node/src/main/java/io/quorate/engine/node/lease/LeaseTimer.java",
+            "deadline = now + ttl * NANOS_PER_SECOND;",
+            "deadline = now + 3 * ttl * NANOS_PER_SECOND;"),
     JOINER_REJECTS_ITS_EARLIER_STATE(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",

@@ -41,6 +41,7 @@ class InjectedBugTest {
             EnumSet.of(
                     InjectedBug.ACK_BEFORE_FSYNC,
                     InjectedBug.READ_BEFORE_APPLY,
+                    InjectedBug.RENEWAL_IGNORES_UNAPPLIED_REVOCATION,
                     InjectedBug.JOINER_REJECTS_ITS_EARLIER_STATE,
                     InjectedBug.LOG_COMPACTED_BEFORE_STATE_IS_DURABLE);
 
@@ -67,6 +68,9 @@ class InjectedBugTest {
         Optional<String> violation = Optional.empty();
         for (long seed = 1; seed <= MAX_SEEDS && violation.isEmpty(); seed++) {
             violation = mutant.run(seed, EVENTS);
+            if (violation.isPresent()) {
+                System.out.printf("%s: seed %d: %s%n", bug, seed, violation.get());
+            }
         }
         assertFalse(violation.isEmpty(), "no seed detected " + bug);
     }
