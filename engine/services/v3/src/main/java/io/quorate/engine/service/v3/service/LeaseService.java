@@ -121,8 +121,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
         Optional<LeaseTimeToLive> timeToLive = node.leaseTimeToLive(request.getID()).join();
         List<byte[]> keys = node.state().leaseKeys(request.getID());
-        // A lease that was revoked in the meantime must not appear alive without its keys.
-        if (node.state().lease(request.getID()).isEmpty()) timeToLive = Optional.empty();
+        if (isRevoked(request.getID())) timeToLive = Optional.empty();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder()
                         .setHeader(responses.header(node.state().revision()))
@@ -155,13 +154,22 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             LeaseTimeToLiveResponse fields, Caller caller, BooleanSupplier isCancelled) {
         return StateMachine.retryIfPinLost(
                 () -> DeferredRange.leaseKeys(fields.getID(), node.state().revision()),
-                keys ->
-                        streamer.withRange(
-                                fields,
-                                LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER,
-                                keys,
-                                scan -> requireReadOnKeys(caller, scan),
-                                isCancelled));
+                keys -> {
+                    if (isRevoked(fields.getID())) {
+                        return fields.toBuilder().setTTL(TTL_NOT_FOUND).clearGrantedTTL().build();
+                    }
+                    return streamer.withRange(
+                            fields,
+                            LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER,
+                            keys,
+                            scan -> requireReadOnKeys(caller, scan),
+                            isCancelled);
+                });
+    }
+
+    /** Checked after reading the keys, so that a lease never appears alive without them. */
+    private boolean isRevoked(long leaseId) {
+        return node.state().lease(leaseId).isEmpty();
     }
 
     private void requireReadOnKeys(Caller caller, RangeScan keys) {
