@@ -514,6 +514,17 @@ public final class Node implements AutoCloseable {
                 components.state.members());
     }
 
+    /**
+     * Returns a description of the stall if the log, the apply loop or the Raft loop has made no
+     * progress for the request timeout, and otherwise empty. A full disk and the loss of the quorum
+     * are not stalls. Never blocks.
+     */
+    public Optional<String> stallReason() {
+        return components.shutdown.isStopping()
+                ? Optional.empty()
+                : components.stallDetector.stallReason(runtime.nanoTime().getAsLong());
+    }
+
     /** Returns the minimum time without a leader after which this member campaigns. */
     public Duration electionTimeout() {
         return config.electionTimeout();

@@ -55,6 +55,7 @@ import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.RaftLoggerAdapter;
 import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.ReadIndexQueue;
+import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.PendingRequestLimit;
@@ -149,6 +150,7 @@ final class NodeComponents {
     final LearnerPromoter promoter;
     final LeadershipTransfer leadershipTransfer;
     final ApplyLoop applyLoop;
+    final StallDetector stallDetector;
     final RaftLoop raftLoop;
     final PeerHttpClient peerClient;
 
@@ -356,6 +358,12 @@ final class NodeComponents {
                         peers.map(present -> present::connectedSince),
                         nanoTime);
         this.applyLoop = createApplyLoop();
+        this.stallDetector =
+                new StallDetector(
+                        config,
+                        () -> applyLoop.pollProgress() || maintenance.isDefragmenting(),
+                        diskMonitor::isDiskFull,
+                        nanoTime.getAsLong());
         this.raftLoop = createRaftLoop(rawNode, bootstrap, storage, snapshots, requestIds.next());
         this.timeoutClassifier = new TimeoutClassifier(config, raftLoop, reconfigValidator);
 
@@ -622,6 +630,7 @@ final class NodeComponents {
                 snapshots,
                 peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE),
                 new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
+                stallDetector,
                 nanoTime,
                 new RaftCallbacks());
     }

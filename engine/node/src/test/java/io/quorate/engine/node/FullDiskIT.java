@@ -448,6 +448,8 @@ class FullDiskIT {
                 await(cluster.leader().node.moveLeader(laggingReplica.id()));
                 until(() -> cluster.leader() == laggingReplica);
             }
+            // Without ticks, the stalled leader does not transfer leadership.
+            cluster.stopTicks();
             state.stall();
             // The first put is being applied, the second is queued, and the snapshot will queue
             // behind it.
@@ -462,6 +464,7 @@ class FullDiskIT {
                 laggingReplica.put("k", "lost");
             }
             until(() -> log.lastIndex() > lastIndex + uncommittedEntries / 2);
+            cluster.resumeTicks();
             Replica leader = cluster.leaderOtherThan(laggingReplica);
             while (leader.log.baseIndex() <= lastIndex) {
                 await(leader.put("k", "new"));

@@ -53,7 +53,7 @@ final class EarlyElection {
 
     /** Requests pre-votes, unless this member has yielded or cannot become the leader. */
     void campaign() {
-        if (state == State.YIELDED || !raft.isPromotable()) return;
+        if (state == State.YIELDED || !isEligible()) return;
         state = State.CAMPAIGNING;
         raft.hup(Raft.Campaign.PRE_ELECTION);
     }
@@ -65,7 +65,7 @@ final class EarlyElection {
 
     /** Handles a pre-vote request for a later term, and returns whether to answer it. */
     boolean onPreVoteRequest(Message request) {
-        if (!raft.isPromotable()) return true;
+        if (!isEligible()) return true;
         if (isPrecededBy(request)) {
             state = State.YIELDED;
             raft.abandonPreVote();
@@ -73,6 +73,11 @@ final class EarlyElection {
         }
         campaign();
         return false;
+    }
+
+    /** Returns whether this member competes in the election, or only votes. */
+    private boolean isEligible() {
+        return raft.isPromotable() && !raft.stalled;
     }
 
     private boolean isPrecededBy(Message request) {

@@ -136,7 +136,10 @@ final class Follower implements RoleHandler {
             return;
         }
         raft.log.commitTo(m.commit());
-        raft.send(MessageFactory.heartbeatResponse(m.from(), raft.id, raft.term, m.context()));
+        long applied = raft.config.reduceMessages() ? raft.log.applied() : 0;
+        raft.send(
+                MessageFactory.heartbeatResponse(
+                        m.from(), raft.id, raft.term, applied, m.context()));
     }
 
     /** Restores from a snapshot, unless this member already has its entries. */

@@ -58,6 +58,9 @@ final class Raft {
 
     private static final byte[] NO_CONTEXT = new byte[0];
 
+    /** The factor by which a stalled member extends its election timeout. */
+    private static final int STALLED_TIMEOUT_FACTOR = 3;
+
     /** The types of campaign. */
     enum Campaign {
         PRE_ELECTION,
@@ -91,6 +94,9 @@ final class Raft {
     int electionElapsed;
 
     int randomizedElectionTicks;
+
+    /** See {@link RawNode#setStalled}. */
+    boolean stalled;
 
     /** Null unless the leader was recently reported to be down. */
     @Nullable EarlyElection earlyElection;
@@ -419,7 +425,8 @@ final class Raft {
         electionElapsed++;
         if (electionElapsed >= config.electionTicks()) earlyElection = null;
         if (earlyElection != null) earlyElection.tick();
-        if (electionElapsed >= randomizedElectionTicks && isPromotable()) {
+        int timeoutTicks = randomizedElectionTicks * (stalled ? STALLED_TIMEOUT_FACTOR : 1);
+        if (electionElapsed >= timeoutTicks && isPromotable()) {
             electionElapsed = 0;
             hup(config.preVote() ? Campaign.PRE_ELECTION : Campaign.ELECTION);
         }

@@ -37,7 +37,8 @@ import java.util.random.RandomGenerator;
  *     persists before it applies. If false, every applied entry is in the local stable log
  * @param reduceMessages whether to omit some messages that etcd-io/raft sends (ADR 28): commit
  *     notices need no response, a repeated probe carries no entries, and a follower's ReadIndex
- *     request counts as its heartbeat response. Members with different settings interoperate
+ *     request counts as its heartbeat response. Heartbeat responses also carry the applied index
+ *     (ADR 41). Members with different settings interoperate
  */
 public record RaftConfig(
         long id,

@@ -255,6 +255,15 @@ public final class RawNode {
         if (raft.earlyElection != null) raft.earlyElection.campaign();
     }
 
+    /**
+     * Sets whether this member's storage is stalled. If so, it does not campaign in an early
+     * election and triples its election timeout, so that healthy members go first. It still
+     * campaigns eventually, because no other member may have a log that is up to date.
+     */
+    public void setStalled(boolean stalled) {
+        raft.stalled = stalled;
+    }
+
     /** Reports that a message to a member could not be delivered. */
     public void reportUnreachable(long id) {
         stepLocal(MessageFactory.withoutPayload(MessageType.UNREACHABLE, Raft.NONE, id, 0));

@@ -42,6 +42,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -86,6 +87,7 @@ public final class ApplyLoop implements EventLoop {
     private final BooleanSupplier hasFailed;
     private final DiskSpaceMonitor diskMonitor;
     private final List<Completion> completions = new ArrayList<>();
+    private final AtomicBoolean progressed = new AtomicBoolean();
     private volatile LogPosition applied;
     private boolean stopping;
     private volatile boolean stopRequested;
@@ -185,6 +187,14 @@ public final class ApplyLoop implements EventLoop {
         return applied;
     }
 
+    /**
+     * Returns whether the loop has applied an entry, or a part of a large one, since the last call.
+     * Thread-safe.
+     */
+    public boolean pollProgress() {
+        return progressed.getAndSet(false);
+    }
+
     @Override
     public boolean hasWork() {
         return canCompact() || !mailbox.isEmpty();
@@ -270,6 +280,7 @@ public final class ApplyLoop implements EventLoop {
     private void reclaimSpaceFor(Command command) {
         while (!commitDeferred && !stopRequested && compaction.mustReclaimBefore(command)) {
             compaction.reclaim(() -> commitDeferred = !checkpointer.commitLazily(state));
+            progressed.lazySet(true);
             // By the end of the iteration, another compaction may be pending and defer the alarm.
             checkMemory.run();
         }
@@ -291,6 +302,7 @@ public final class ApplyLoop implements EventLoop {
                         apply(entry, changes);
                         bytes += entry.data().length;
                         commitIfLarge();
+                        progressed.lazySet(true);
                     }
                     entryCount += batch.entries.size();
                     responses.addAll(batch.responses);
@@ -336,6 +348,7 @@ public final class ApplyLoop implements EventLoop {
             if (stopRequested) throw new SpillAbortedException();
             LockSupport.parkNanos(SPILL_RETRY_NANOS);
         }
+        progressed.lazySet(true);
     }
 
     /**

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -34,6 +35,7 @@ public final class MaintenanceOperations {
     private static final long COMPACTION_WAIT_SECONDS = 60;
 
     private final Semaphore hashPermits = new Semaphore(MAX_CONCURRENT_HASHES, true);
+    private final AtomicInteger defragmentations = new AtomicInteger();
     private final StateMachine state;
     private final Histogram defragDuration;
     private final Gauge defragInflight;
@@ -110,6 +112,7 @@ public final class MaintenanceOperations {
         long inUseBefore = state.sizeInUse();
         long start = nanoTime.getAsLong();
         LOG.log(INFO, "defragmenting", sizeLogFields(sizeBefore, inUseBefore));
+        defragmentations.incrementAndGet();
         try {
             state.defragment();
             defragDuration.observeNanos(nanoTime.getAsLong() - start);
@@ -120,6 +123,7 @@ public final class MaintenanceOperations {
             onFailure.accept(e);
             throw e;
         } finally {
+            defragmentations.decrementAndGet();
             defragInflight.set(0);
         }
         long size = state.sizeOnDisk();
@@ -129,6 +133,11 @@ public final class MaintenanceOperations {
         fields.put("current-db-size-in-use-bytes-diff", inUse - inUseBefore);
         fields.put("took", Duration.ofNanos(nanoTime.getAsLong() - start));
         LOG.log(INFO, "finished defragmenting directory", fields);
+    }
+
+    /** Returns whether a defragmentation is running, which may block the apply loop. */
+    public boolean isDefragmenting() {
+        return defragmentations.get() > 0;
     }
 
     /** Waits for a running compaction, so that defragmentation frees the space of its records. */

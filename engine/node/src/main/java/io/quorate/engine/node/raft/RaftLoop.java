@@ -15,7 +15,6 @@ import io.quorate.engine.node.storage.LogWriteQueue;
 import io.quorate.engine.node.storage.RaftLogStorage;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RaftRole;
-import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.Ready;
 import io.quorate.engine.raft.SoftState;
@@ -31,10 +30,8 @@ import io.quorate.spi.storage.LogPosition;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -78,6 +75,7 @@ public final class RaftLoop implements EventLoop {
     private final NodeMetrics metrics;
     private final PeerSender peers;
     private final HeartbeatDelayDetector heartbeatDetector;
+    private final StallDetector stallDetector;
     private final LongSupplier nanoTime;
     private final Callbacks callbacks;
     private final LogCompactor compactor;
@@ -136,6 +134,7 @@ public final class RaftLoop implements EventLoop {
             OutgoingSnapshots snapshots,
             PeerSender peers,
             HeartbeatDelayDetector heartbeatDetector,
+            StallDetector stallDetector,
             LongSupplier nanoTime,
             Callbacks callbacks) {
         this.mailbox = mailbox;
@@ -162,6 +161,7 @@ public final class RaftLoop implements EventLoop {
         this.snapshots = snapshots;
         this.peers = peers;
         this.heartbeatDetector = heartbeatDetector;
+        this.stallDetector = stallDetector;
         this.nanoTime = nanoTime;
         this.callbacks = callbacks;
         HardState initialHardState = raft.status().hardState();
@@ -350,6 +350,9 @@ public final class RaftLoop implements EventLoop {
 
     private void stepPeerMessage(Message message) {
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
+        if (message.type() == MessageType.HEARTBEAT_RESP) {
+            stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
+        }
         if (message.type() == MessageType.PROP && view.isLeader) pacer.addForwarded(message);
         else stepOrBuffer(message);
     }
@@ -401,34 +404,9 @@ public final class RaftLoop implements EventLoop {
         proposalsPaused = false;
         pacer.stopWaiting();
         writes.tick();
-        if (writes.isDiskFull() && view.isLeader) {
-            transferLeadershipOnFullDisk();
-        }
+        if (writes.isEmpty()) stallDetector.onLogProgress();
+        stallDetector.tick(raft, now, !snapshotApplier.isIdle());
         snapshotApplier.tick().ifPresent(this::onSnapshotInstalled);
-    }
-
-    /**
-     * Transfers leadership away from a leader whose disk is full, because it cannot apply entries
-     * although the other members could. The transfer requires that the other members that have the
-     * last entry form a majority. Without a majority no write can succeed anyway, and keeping the
-     * current leader still allows linearizable reads. A member that lacks the last entry may have a
-     * full disk too; its vote could not be persisted, and the election would stall.
-     */
-    private void transferLeadershipOnFullDisk() {
-        RaftStatus status = raft.status();
-        List<Long> candidates =
-                status.progress().entrySet().stream()
-                        .filter(member -> member.getKey() != memberId)
-                        .filter(member ->
-                                member.getValue().recentActive() && !member.getValue().learner())
-                        .filter(member -> member.getValue().match() >= writes.lastIndex())
-                        .sorted(Comparator.comparing(member -> member.getValue().match()))
-                        .map(Map.Entry::getKey)
-                        .toList();
-        boolean hasMajority = candidates.size() > status.conf().voters().size() / 2;
-        if (hasMajority && status.leadTransferee() == 0) {
-            raft.transferLeader(candidates.getLast());
-        }
     }
 
     /**
@@ -727,6 +705,7 @@ public final class RaftLoop implements EventLoop {
             }
             anyCompleted = true;
         }
+        if (anyCompleted) stallDetector.onLogProgress();
         snapshotApplier.onWritesCompleted();
         return anyCompleted;
     }

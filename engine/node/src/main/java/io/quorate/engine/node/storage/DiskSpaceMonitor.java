@@ -139,6 +139,11 @@ public final class DiskSpaceMonitor {
         return stateFull ? OptionalLong.of(stateBufferBytes) : OptionalLong.empty();
     }
 
+    /** Returns whether the log or the state store is waiting for space. */
+    public boolean isDiskFull() {
+        return rejectingWrites;
+    }
+
     /** Returns whether a command may be proposed: it adds no data, or the disk has space. */
     public boolean admits(Command command) {
         return !rejectingWrites || QuotaCost.of(command) == 0;

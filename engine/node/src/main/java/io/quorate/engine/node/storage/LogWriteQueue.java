@@ -50,7 +50,6 @@ public final class LogWriteQueue {
     private final Deque<Write> waitingWrites = new ArrayDeque<>();
     private int writesWithEntries;
     private int backlog;
-    private long lastIndex;
     // Set from a failed write until all failed and waiting writes are durable.
     private boolean diskFull;
     // No write is submitted while this is positive.
@@ -96,7 +95,6 @@ public final class LogWriteQueue {
         }
         if (!entries.isEmpty()) {
             writesWithEntries++;
-            lastIndex = entries.getLast().index();
         }
         add(new Write(entries, responses, storage.commit()));
     }
@@ -213,11 +211,6 @@ public final class LogWriteQueue {
     /** Returns whether any queued write contains entries. */
     public boolean hasPendingEntries() {
         return writesWithEntries > 0;
-    }
-
-    /** Returns the index of the last queued entry, or 0 if there has been none. */
-    public long lastIndex() {
-        return lastIndex;
     }
 
     /** Returns whether the disk is known to be full. */

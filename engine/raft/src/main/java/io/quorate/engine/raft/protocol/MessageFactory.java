@@ -115,14 +115,20 @@ public final class MessageFactory {
                 context);
     }
 
-    public static Message heartbeatResponse(long to, long from, long term, byte[] context) {
+    /**
+     * Returns a HEARTBEAT_RESP.
+     *
+     * @param applied the sender's applied index, or 0 to omit it as etcd does
+     */
+    public static Message heartbeatResponse(
+            long to, long from, long term, long applied, byte[] context) {
         return create(
                 MessageType.HEARTBEAT_RESP,
                 to,
                 from,
                 term,
                 0,
-                0,
+                applied,
                 List.of(),
                 0,
                 null,

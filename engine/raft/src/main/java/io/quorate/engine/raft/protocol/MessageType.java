@@ -14,7 +14,7 @@ package io.quorate.engine.raft.protocol;
  * VOTE_RESP            voter          reject
  * SNAP                 leader         snapshot                                     (Raft §7)
  * HEARTBEAT            leader         commit; context of a ReadIndex round
- * HEARTBEAT_RESP       any member     the same context
+ * HEARTBEAT_RESP       any member     the same context; index: its applied index, or 0
  * UNREACHABLE          transport      a message to "from" was lost
  * SNAP_STATUS          transport      the snapshot to "from" ended; reject if it failed
  * CHECK_QUORUM         local          step down unless a majority is active

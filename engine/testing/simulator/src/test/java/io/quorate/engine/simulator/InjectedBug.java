@@ -138,6 +138,10 @@ enum InjectedBug {
             "state.apply(command, request.caller(), position, inlineBytes)",
             "state.apply(command, proposal != null ? request.caller() : state.auth().root(),"
                     + " position, inlineBytes)"),
+    STALLED_LEADER_STAYS(
+            "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
+            "stallDetector.tick(raft, now, !snapshotApplier.isIdle());",
+            ""),
     JOINER_REJECTS_ITS_EARLIER_STATE(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",

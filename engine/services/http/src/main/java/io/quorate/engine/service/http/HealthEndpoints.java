@@ -33,7 +33,8 @@ import java.util.concurrent.CompletionException;
  * Serves {@code /health}, {@code /livez} and {@code /readyz}, and each individual check as a
  * subpath of {@code /livez} or {@code /readyz}.
  *
- * <p>The main check is a range read, which takes the same path as a client's read.
+ * <p>The main check is a range read, which takes the same path as a client's read. It also fails
+ * while the member is {@linkplain Node#stallReason stalled}.
  */
 final class HealthEndpoints implements HttpService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
@@ -267,6 +268,9 @@ final class HealthEndpoints implements HttpService {
     }
 
     private String checkRead(boolean linearizable) {
+        // A read from memory would succeed on a stalled member, and any other might never return.
+        Optional<String> stallReason = node.stallReason();
+        if (stallReason.isPresent()) return stallReason.get();
         TraceSpan span = tracer.isPresent() ? tracer.get().startOperation("range") : null;
         try {
             if (linearizable) node.readBarrier().join();

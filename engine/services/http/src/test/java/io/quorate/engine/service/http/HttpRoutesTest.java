@@ -14,6 +14,8 @@ import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -40,6 +42,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Tests the HTTP endpoints, comparing complete responses with those of etcd 3.7.3. */
 class HttpRoutesTest {
@@ -59,6 +62,7 @@ class HttpRoutesTest {
     private final MetricRegistry metrics = new MetricRegistry();
     private final CompletableFuture<Throwable> nodeFailure = new CompletableFuture<>();
     private final HttpClient client = HttpClient.newHttpClient();
+    private NodeRuntime runtime = NodeRuntime.system();
     private Node node;
     private WebServer webServer;
 
@@ -117,6 +121,31 @@ class HttpRoutesTest {
                         + "[+]non_learner ok\n\n");
         assertResponse(get("/readyz?exclude=data_corruption"), 200, NO_SNIFF_HEADERS, "ok\n");
         assertResponse(get("/livez"), 200, NO_SNIFF_HEADERS, "ok\n");
+    }
+
+    @Test
+    void stalledMemberFailsAllHealthChecks() throws Exception {
+        NodeRuntime system = NodeRuntime.system();
+        AtomicLong nanos = new AtomicLong();
+        // No tick is handled while the clock advances, as if the Raft thread were blocked.
+        runtime =
+                new NodeRuntime(
+                        nanos::get,
+                        system.wallClock(),
+                        (period, tick) -> () -> {},
+                        system.random(),
+                        system.workers());
+        serveClientRoutes(singleMemberConfig());
+        assertEquals(200, get("/livez").statusCode());
+        nanos.set(singleMemberConfig().requestTimeout().toNanos() + 1);
+        assertResponse(
+                get("/livez"),
+                503,
+                NO_SNIFF_HEADERS,
+                "[-]serializable_read failed: the Raft loop is stalled\n\n");
+        assertEquals(503, get("/readyz").statusCode());
+        assertUnhealthy("/health", "RANGE ERROR:the Raft loop is stalled");
+        assertUnhealthy("/health?serializable=true", "RANGE ERROR:the Raft loop is stalled");
     }
 
     private void raiseAlarm(long member, int type) {
@@ -670,10 +699,12 @@ class HttpRoutesTest {
         Node startedNode =
                 Node.start(
                         config,
+                        ClusterSettings.STANDALONE,
                         storage.openLog(new InMemoryStorageEnv()),
                         storage.openState(new InMemoryStorageEnv()),
                         metrics,
-                        nodeFailure::complete);
+                        nodeFailure::complete,
+                        runtime);
         if (config.initialCluster().size() == 1) {
             startedNode.ready().orTimeout(30, TimeUnit.SECONDS).join();
         }

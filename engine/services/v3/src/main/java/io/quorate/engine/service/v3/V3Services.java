@@ -161,7 +161,7 @@ public final class V3Services {
                         .bindService(),
                 new MaintenanceService(node, authenticator, settings, responses, metrics)
                         .bindService(),
-                new HealthService().bindService(),
+                new HealthService(() -> node.stallReason().isEmpty(), timer).bindService(),
                 new WatchService(
                                 node,
                                 authenticator,

@@ -44,6 +44,7 @@ public final class Nemesis {
         CLOCK_JUMP(4),
         WALL_CLOCK_STEP(4),
         DISK_STALL(6),
+        GRAY_FAILURE(6),
         DISK_FULL(6),
         SLOW_LOOPS(6),
         TRANSFER(6),
@@ -158,6 +159,9 @@ public final class Nemesis {
             case WALL_CLOCK_STEP ->
                     victim.incarnation().stepWallClock(random.nextInt(-86_400, 86_400));
             case DISK_STALL -> victim.disk().stall(randomDurationNanos());
+            case GRAY_FAILURE ->
+                    GrayFailure.random(random)
+                            .inject(random.nextBoolean() ? leader : victim, randomDurationNanos());
             case DISK_FULL -> {
                 victim.disk().simulateFull(randomDurationNanos());
                 cluster.scheduler().schedule(randomDurationNanos(), new DisarmAlarms(cluster));

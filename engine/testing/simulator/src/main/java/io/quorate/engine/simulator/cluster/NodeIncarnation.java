@@ -249,6 +249,13 @@ final class NodeIncarnation implements NodeListener, Workers {
         slowUntil = cluster.scheduler().now() + nanos;
     }
 
+    /** Blocks the loop with this name for the given time, as I/O on a stalled disk would. */
+    void blockLoop(String name, long nanos) {
+        for (LoopRunner runner : runners) {
+            if (runner.name.equals(name)) runner.blockedUntil = cluster.scheduler().now() + nanos;
+        }
+    }
+
     /** Starves the member's ticker for the given time. Everything else runs normally. */
     void starveTicks(long nanos) {
         starvedUntil = cluster.scheduler().now() + nanos;
@@ -339,6 +346,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         private boolean started;
         private boolean running;
         private boolean terminated;
+        private long blockedUntil;
 
         private LoopRunner(NodeIncarnation incarnation, String name, EventLoop loop) {
             this.incarnation = incarnation;
@@ -361,6 +369,7 @@ final class NodeIncarnation implements NodeListener, Workers {
                     || running
                     || terminated
                     || incarnation.crashed
+                    || remainingBlockNanos() > 0
                     || incarnation.isPaused()) {
                 return;
             }
@@ -384,10 +393,19 @@ final class NodeIncarnation implements NodeListener, Workers {
 
         @Override
         public void run() {
+            if (remainingBlockNanos() > 0) {
+                incarnation.cluster.scheduler().schedule(remainingBlockNanos(), incarnation, this);
+                return;
+            }
             scheduled = false;
             if (!terminated) {
                 runOnce();
             }
+        }
+
+        /** Returns the time for which the loop remains blocked; not positive if it is not. */
+        private long remainingBlockNanos() {
+            return blockedUntil - incarnation.cluster.scheduler().now();
         }
 
         private void runOnce() {

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
@@ -290,6 +291,7 @@ public final class SimulatedCluster {
             }
             step();
         }
+        new LivenessChecker(this).checkAfterRecovery(deadline - RECOVERY_TIMEOUT_NANOS);
     }
 
     /** Runs the next event. */
@@ -299,6 +301,16 @@ public final class SimulatedCluster {
             throw firstViolation;
         }
         crashInjector.afterEvent();
+    }
+
+    /** Runs events until a condition holds or the time is up, and returns whether it holds. */
+    boolean runUntil(long timeoutNanos, BooleanSupplier condition) {
+        long deadline = scheduler.now() + timeoutNanos;
+        while (!condition.getAsBoolean()) {
+            if (scheduler.now() >= deadline) return false;
+            step();
+        }
+        return true;
     }
 
     /**
@@ -445,7 +457,8 @@ public final class SimulatedCluster {
         return null;
     }
 
-    private String describeMembers() {
+    /** Describes the Raft state of each machine, one per line. */
+    String describeMembers() {
         StringBuilder text = new StringBuilder();
         for (Machine machine : machines) {
             text.append(machine.name());

@@ -38,6 +38,8 @@ final class VirtualDisk {
     private int writesBeingSynced;
     private long syncGeneration;
     private long stalledUntil;
+    private long slowUntil;
+    private long slowLatencyNanos;
     private long fullUntil;
     // Null if no action is registered.
     private EventScheduler.@Nullable Action afterNextWrite;
@@ -82,6 +84,12 @@ final class VirtualDisk {
     /** Delays all syncs for the given time. */
     void stall(long nanos) {
         stalledUntil = scheduler.now() + nanos;
+    }
+
+    /** Makes each sync take between half and one and a half times a latency, for the given time. */
+    void slowDown(long latencyNanos, long nanos) {
+        slowLatencyNanos = latencyNanos;
+        slowUntil = scheduler.now() + nanos;
     }
 
     /** Makes the disk full for the given time. Writes made meanwhile are rolled back. */
@@ -177,7 +185,10 @@ final class VirtualDisk {
 
     private long randomLatency() {
         long remainingStallNanos = Math.max(0, stalledUntil - scheduler.now());
-        return remainingStallNanos + 50 * MICRO + random.nextLong(2 * MILLI);
+        return remainingStallNanos
+                + (scheduler.now() < slowUntil
+                        ? slowLatencyNanos / 2 + random.nextLong(slowLatencyNanos)
+                        : 50 * MICRO + random.nextLong(2 * MILLI));
     }
 
     private record SyncFinished(VirtualDisk disk, long syncGeneration)

@@ -10,12 +10,33 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.health.HealthListResponse;
 
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+
 /**
- * The gRPC health service. Reports {@code SERVING} whenever it can respond. The only known service
- * name is the empty string, which denotes the whole server.
+ * The gRPC health service. The only known service name is the empty string, which denotes the whole
+ * server.
  */
 public final class HealthService extends HealthGrpc.HealthImplBase {
     private static final String WHOLE_SERVER = "";
+    private static final long POLL_SECONDS = 1;
+
+    private final BooleanSupplier isServing;
+    private final ScheduledExecutorService timer;
+
+    /**
+     * Creates the service.
+     *
+     * @param isServing supplies the status; must be thread-safe and must not block
+     * @param timer polls the status for each {@code Watch} call
+     */
+    public HealthService(BooleanSupplier isServing, ScheduledExecutorService timer) {
+        this.isServing = isServing;
+        this.timer = timer;
+    }
 
     @Override
     public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> observer) {
@@ -27,7 +48,7 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
                                 .withDescription("unknown service")
                                 .asRuntimeException();
                     }
-                    return response(ServingStatus.SERVING);
+                    return response(status());
                 });
     }
 
@@ -37,19 +58,38 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
                 observer,
                 () ->
                         HealthListResponse.newBuilder()
-                                .putStatuses(WHOLE_SERVER, response(ServingStatus.SERVING))
+                                .putStatuses(WHOLE_SERVER, response(status()))
                                 .build());
     }
 
-    /**
-     * Sends the current status and keeps the stream open, as the health checking protocol requires.
-     */
+    /** Sends the current status, and then each change, as the health checking protocol requires. */
     @Override
     public void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> observer) {
-        ((ServerCallStreamObserver<HealthCheckResponse>) observer).setOnCancelHandler(() -> {});
-        boolean isKnownService = request.getService().equals(WHOLE_SERVER);
-        observer.onNext(
-                response(isKnownService ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN));
+        var call = (ServerCallStreamObserver<HealthCheckResponse>) observer;
+        call.setOnCancelHandler(() -> {});
+        if (!request.getService().equals(WHOLE_SERVER)) {
+            call.onNext(response(ServingStatus.SERVICE_UNKNOWN));
+            return;
+        }
+        var sentStatus = new AtomicReference<>(status());
+        call.onNext(response(sentStatus.get()));
+        Runnable sendChange =
+                () -> {
+                    ServingStatus status = status();
+                    if (call.isReady() && sentStatus.getAndSet(status) != status) {
+                        call.onNext(response(status));
+                    }
+                };
+        Future<?> polling =
+                timer.scheduleWithFixedDelay(
+                        sendChange, POLL_SECONDS, POLL_SECONDS, TimeUnit.SECONDS);
+        call.setOnCancelHandler(() -> polling.cancel(false));
+        call.setOnCloseHandler(() -> polling.cancel(false));
+    }
+
+    /** Returns the current status of the whole server. */
+    private ServingStatus status() {
+        return isServing.getAsBoolean() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     }
 
     private static HealthCheckResponse response(ServingStatus status) {

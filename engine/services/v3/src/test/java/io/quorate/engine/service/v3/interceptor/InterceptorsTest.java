@@ -21,6 +21,7 @@ import io.grpc.stub.MetadataUtils;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.health.HealthCheckRequest;
 import io.quorate.api.proto.health.HealthCheckResponse;
+import io.quorate.api.proto.health.HealthCheckResponse.ServingStatus;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.service.HealthService;
@@ -39,6 +40,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,7 +57,11 @@ class InterceptorsTest {
     private final AtomicBoolean hasLeader = new AtomicBoolean(true);
     private final AtomicLong nanoClock = new AtomicLong();
     private final CapturingLogger log = new CapturingLogger();
-    private final ServerServiceDefinition service = new HealthService().bindService();
+    private final AtomicBoolean isServing = new AtomicBoolean(true);
+    private final ScheduledExecutorService healthTimer =
+            Executors.newSingleThreadScheduledExecutor();
+    private final ServerServiceDefinition service =
+            new HealthService(isServing::get, healthTimer).bindService();
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     private Server server;
@@ -68,6 +74,20 @@ class InterceptorsTest {
             server.shutdownNow();
         }
         executor.close();
+        healthTimer.shutdownNow();
+    }
+
+    @Test
+    @Tag("GS-15")
+    void healthServiceReportsEachChangeOfStatus() {
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect();
+        var watch = client.watch(CHECK_REQUEST);
+        assertEquals(ServingStatus.SERVING, watch.next().getStatus());
+        isServing.set(false);
+        assertEquals(ServingStatus.NOT_SERVING, client.check(CHECK_REQUEST).getStatus());
+        assertEquals(ServingStatus.NOT_SERVING, watch.next().getStatus());
+        isServing.set(true);
+        assertEquals(ServingStatus.SERVING, watch.next().getStatus());
     }
 
     @Test
