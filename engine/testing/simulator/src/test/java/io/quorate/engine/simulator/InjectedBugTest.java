@@ -67,6 +67,9 @@ class InjectedBugTest {
         Optional<String> violation = Optional.empty();
         for (long seed = 1; seed <= MAX_SEEDS && violation.isEmpty(); seed++) {
             violation = mutant.run(seed, EVENTS);
+            if (violation.isPresent()) {
+                System.out.printf("%s: seed %d: %s%n", bug, seed, violation.get());
+            }
         }
         assertFalse(violation.isEmpty(), "no seed detected " + bug);
     }
