@@ -154,6 +154,10 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/lease/LeaseTimer.java",
             "deadline = now + ttl * NANOS_PER_SECOND;",
             "deadline = now + 3 * ttl * NANOS_PER_SECOND;"),
+    STALLED_LEADER_STAYS(
+            "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
+            "stallDetector.tick(raft, now, !snapshotApplier.isIdle());",
+            ""),
     JOINER_REJECTS_ITS_EARLIER_STATE(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/membership/Bootstrap.java",
