@@ -2,6 +2,8 @@ package io.quorate.engine.node;
 
 import static java.lang.System.Logger.Level.INFO;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.Request;
@@ -13,6 +15,7 @@ import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
 import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.metrics.AppendStatistics;
@@ -38,6 +41,7 @@ import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -522,6 +526,21 @@ public final class Node implements AutoCloseable {
     /** Returns the cluster ID, unsigned. */
     public long clusterId() {
         return components.identity.clusterId();
+    }
+
+    /**
+     * Tests whether a peer's request comes from a cluster with another identity (ADR 41).
+     *
+     * @param header the value of {@link PeerHashClient#IDENTITY_HEADER}; empty if there is none
+     * @return true also if the value is malformed
+     */
+    public boolean isOtherCluster(String header) {
+        try {
+            return components.identityGate.conflictsWith(
+                    ByteString.copyFrom(Base64.getDecoder().decode(header)));
+        } catch (IllegalArgumentException e) {
+            return true;
+        }
     }
 
     /** Returns the member ID, unsigned. */

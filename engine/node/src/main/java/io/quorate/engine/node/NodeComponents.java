@@ -27,6 +27,7 @@ import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.FirstStartValidator;
+import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.membership.MemberPublisher;
 import io.quorate.engine.node.membership.PeerVersionClient;
@@ -127,6 +128,7 @@ final class NodeComponents {
     final StateStore store;
     final StateMachine state;
     final LogIdentity identity;
+    final IdentityGate identityGate;
     final List<Member> initialPeers;
     final NodeMetrics metrics;
     final ShutdownCoordinator shutdown;
@@ -210,6 +212,7 @@ final class NodeComponents {
             state.setEtcdSettings(etcdApplySettings);
         }
         this.identity = bootstrap.identity();
+        this.identityGate = new IdentityGate(config, clusterSettings, log, state, runtime);
         this.initialPeers = bootstrap.initialPeers();
         long memberId = identity.memberId();
         Duration timeout = config.requestTimeout();
@@ -266,7 +269,8 @@ final class NodeComponents {
                         clusterSettings
                                 .transportFactory()
                                 .flatMap(TransportFactory::sslSocketFactory));
-        var hashClient = new PeerHashClient(identity, state::members, peerClient);
+        var hashClient =
+                new PeerHashClient(identity, identityGate::identity, state::members, peerClient);
         boolean standalone = clusterSettings.transportFactory().isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
@@ -512,6 +516,7 @@ final class NodeComponents {
                 shutdown::onRemoved,
                 shutdown::fail,
                 negotiator,
+                identityGate,
                 diskMonitor,
                 metrics.snapshots,
                 nanoTime,

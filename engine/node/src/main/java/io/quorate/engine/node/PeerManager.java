@@ -8,6 +8,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.SnapshotMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
@@ -98,6 +99,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final Runnable onRemoved;
     private final Consumer<Throwable> onFailure;
     private final ProtocolGate gate;
+    private final IdentityGate identityGate;
     private final DiskSpaceMonitor diskMonitor;
     private final SnapshotMetrics metrics;
     private final LongSupplier nanoTime;
@@ -130,7 +132,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * @param raftEventSink receives the incoming messages
      * @param onRemoved called, possibly repeatedly, when a peer reports that this member was
      *     removed
-     * @param onFailure stops the member if the cluster is too new for this build
+     * @param onFailure stops the member if the cluster is too new for this build, or the data
+     *     directory is not that of this member
      */
     PeerManager(
             LogIdentity identity,
@@ -140,6 +143,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             Runnable onRemoved,
             Consumer<Throwable> onFailure,
             ProtocolNegotiator negotiator,
+            IdentityGate identityGate,
             DiskSpaceMonitor diskMonitor,
             SnapshotMetrics metrics,
             LongSupplier nanoTime,
@@ -150,6 +154,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         this.onRemoved = onRemoved;
         this.onFailure = onFailure;
         this.gate = new ProtocolGate(state, negotiator, transportFactory::usesEtcdProtocol);
+        this.identityGate = identityGate;
         this.diskMonitor = diskMonitor;
         this.snapshotFormat = new VersionedSnapshotFormat(transportFactory.etcdSnapshotFormat());
         this.metrics = metrics;
@@ -196,6 +201,13 @@ final class PeerManager implements PeerSender, AutoCloseable {
         desiredPeers.values().forEach(this::putPeer);
     }
 
+    /** Called at each Raft tick. */
+    void tick() {
+        identityGate.tick(
+                refusal -> transport.send(refusal.message().to(), encode(refusal)), onFailure);
+        refreshStaleUrls();
+    }
+
     /**
      * Periodically adds the URLs that a disconnected peer has announced to the URLs that are
      * dialed.
@@ -204,7 +216,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
      * a URL that the peer no longer uses. Without the announced URLs, this member could never
      * respond to that peer, and would never receive the entry that updates the URL.
      */
-    synchronized void tick() {
+    private synchronized void refreshStaleUrls() {
         if (++ticks % STALE_URL_CHECK_TICKS != 0) return;
         announcedPeers.forEach((id, peer) -> {
             if (isConnected(id)
@@ -262,9 +274,14 @@ final class PeerManager implements PeerSender, AutoCloseable {
     public void send(Message message) {
         Optional<Envelope> envelope = gate.wrap(message).filter(this::isDeliverable);
         if (envelope.isEmpty()) return;
-        byte[] bytes = RaftMessageCodec.encode(envelope.get());
+        byte[] bytes = encode(envelope.get());
         appendStatistics.sent(message, bytes.length);
         unsentMessages.computeIfAbsent(message.to(), to -> new ArrayList<>()).add(bytes);
+    }
+
+    /** Encodes an outgoing message, with this member's cluster identity. */
+    private byte[] encode(Envelope envelope) {
+        return RaftMessageCodec.encode(envelope.withIdentity(identityGate.identity()));
     }
 
     private boolean isDeliverable(Envelope envelope) {
@@ -294,8 +311,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         SnapshotMetrics.Transfer transfer = metrics.startSend(to);
         long start = nanoTime.getAsLong();
         transport
-                .sendSnapshot(
-                        to, RaftMessageCodec.encode(envelope), new ViewBody(view, snapshotFormat))
+                .sendSnapshot(to, encode(envelope), new ViewBody(view, snapshotFormat))
                 .whenComplete((done, thrown) -> {
                     transfer.end(thrown == null, nanoTime.getAsLong() - start);
                     if (thrown == null) {
@@ -431,9 +447,23 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
         }
 
+        /** Returns whether the sender agrees with this member about every data directory. */
+        private boolean hasSameIdentity(long from, Envelope envelope) {
+            List<Long> conflicts = identityGate.check(from, envelope);
+            if (conflicts.isEmpty()) return true;
+            warnOnce(
+                    from,
+                    "ignoring a peer that knows a member by another data directory; replace the"
+                            + " members that lost their data or were left out of a restore",
+                    "disputed-member-ids",
+                    conflicts.stream().map(PeerManager::hex).toList());
+            return false;
+        }
+
         private void decodeInto(long from, byte[] bytes, List<Message> target) {
             try {
                 Envelope envelope = RaftMessageCodec.decodeEnvelope(bytes);
+                if (!hasSameIdentity(from, envelope)) return;
                 Message message = envelope.message();
                 PeerMessageValidator.validate(message, false);
                 if (message.to() != identity.memberId()) return;
@@ -493,7 +523,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             SnapshotMetrics.Transfer transfer = metrics.startReceive(from);
             long start = nanoTime.getAsLong();
             try {
-                outcome = stageSnapshot(from, decodeSnapshotHeader(header), body);
+                outcome = stageSnapshot(from, decodeSnapshotHeader(from, header), body);
             } catch (StorageException e) {
                 // The sender will retry.
                 if (e instanceof StorageException.NoSpaceException noSpace) {
@@ -514,9 +544,13 @@ final class PeerManager implements PeerSender, AutoCloseable {
             });
         }
 
-        private Message decodeSnapshotHeader(byte[] header) throws IOException {
+        private Message decodeSnapshotHeader(long from, byte[] header) throws IOException {
             try {
-                Message message = RaftMessageCodec.decode(header);
+                Envelope envelope = RaftMessageCodec.decodeEnvelope(header);
+                if (!hasSameIdentity(from, envelope)) {
+                    throw new IOException("the snapshot is from a cluster with another identity");
+                }
+                Message message = envelope.message();
                 PeerMessageValidator.validate(message, true);
                 if (message.to() == identity.memberId()) return message;
                 throw new IOException("the snapshot is addressed to another member");

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.raft.ElectionTickAdvance;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
@@ -146,7 +147,8 @@ final class ElectionTickAdvanceTest {
                                     1,
                                     Optional.empty(),
                                     false,
-                                    tickAdvanceEnabled),
+                                    tickAdvanceEnabled,
+                                    IdentityStore.NONE),
                             TestCluster.openLog(storage, null),
                             TestCluster.openState(storage, null),
                             new MetricRegistry(),

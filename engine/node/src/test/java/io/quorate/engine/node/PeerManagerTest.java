@@ -3,19 +3,25 @@ package io.quorate.engine.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.codec.RaftMessageCodec;
+import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
@@ -57,6 +63,7 @@ final class PeerManagerTest {
                             () -> {},
                             failure -> {},
                             new ProtocolNegotiator(1, 2, 10, state),
+                            identityGate(state),
                             new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                             new NodeMetrics(new MetricRegistry()).snapshots,
                             () -> 0,
@@ -101,6 +108,7 @@ final class PeerManagerTest {
                                 () -> {},
                                 failure -> {},
                                 new ProtocolNegotiator(1, 2, 10, state),
+                                identityGate(state),
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
@@ -117,6 +125,20 @@ final class PeerManagerTest {
                     () -> handler.receiveSnapshot(2, heartbeat, InputStream.nullInputStream()));
             assertEquals(List.of(), events);
             handler.onMessage(2, heartbeat);
+            assertEquals(1, events.size());
+
+            // The sender knows this member by another data directory.
+            ByteString other = identityGate(state).identity();
+            handler.onMessage(2, withIdentity(heartbeat, other));
+            byte[] header = withIdentity(encode(MessageType.SNAP), other);
+            IOException refusal =
+                    assertThrows(
+                            IOException.class,
+                            () ->
+                                    handler.receiveSnapshot(
+                                            2, header, InputStream.nullInputStream()));
+            assertEquals(
+                    "the snapshot is from a cluster with another identity", refusal.getMessage());
             assertEquals(1, events.size());
         }
     }
@@ -138,6 +160,7 @@ final class PeerManagerTest {
                                 () -> {},
                                 failure -> {},
                                 new ProtocolNegotiator(1, 2, 10, state),
+                                identityGate(state),
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
@@ -157,6 +180,24 @@ final class PeerManagerTest {
                             .toList(),
                     transport.dialedPeers.stream().map(Peer::memberId).toList());
         }
+    }
+
+    /** Returns the gate of member 1 on a new data directory. */
+    private static IdentityGate identityGate(StateMachine state) {
+        try (RaftLog log = TestCluster.openLog(new MemoryStorageProvider(), null)) {
+            log.initialize(new LogIdentity(7, 1));
+            return new IdentityGate(
+                    TestMember.CONFIG,
+                    ClusterSettings.STANDALONE,
+                    log,
+                    state,
+                    NodeRuntime.system());
+        }
+    }
+
+    private static byte[] withIdentity(byte[] message, ByteString identity) {
+        return RaftMessageCodec.encode(
+                RaftMessageCodec.decodeEnvelope(message).withIdentity(identity));
     }
 
     private static byte[] encode(MessageType type) {

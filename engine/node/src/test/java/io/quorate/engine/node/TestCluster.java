@@ -72,6 +72,7 @@ public final class TestCluster implements AutoCloseable {
     public final TestNetwork network = new TestNetwork(nanos::get);
     public final Map<String, Replica> replicas = new TreeMap<>();
     private final Map<String, List<String>> initialCluster;
+    private final Map<List<String>, MemoryIdentityStore> identityStores = new ConcurrentHashMap<>();
 
     /** Supplies the budget of each member that starts. */
     Supplier<MemoryBudget> memory = MemoryBudget::ofMaxHeap;
@@ -404,7 +405,9 @@ public final class TestCluster implements AutoCloseable {
                             1,
                             existingCluster,
                             forceNewCluster,
-                            false);
+                            false,
+                            identityStores.computeIfAbsent(
+                                    peerUrls, _ -> new MemoryIdentityStore()));
             node =
                     Node.start(
                             config,

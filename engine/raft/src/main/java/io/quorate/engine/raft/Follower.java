@@ -19,6 +19,9 @@ final class Follower implements RoleHandler {
      */
     private int invalidHeartbeatTicks;
 
+    /** Whether a tick has passed since the last heartbeat. */
+    private boolean tickedSinceHeartbeat;
+
     Follower(Raft raft) {
         this.raft = raft;
     }
@@ -30,6 +33,7 @@ final class Follower implements RoleHandler {
 
     @Override
     public void tick() {
+        tickedSinceHeartbeat = true;
         raft.tickElection();
     }
 
@@ -122,7 +126,8 @@ final class Follower implements RoleHandler {
      * ignored until it has persisted for an election timeout, and a stray message does no harm.
      */
     private void handleHeartbeat(Message m) {
-        boolean isNewTick = raft.electionElapsed > 0;
+        boolean isNewTick = tickedSinceHeartbeat;
+        tickedSinceHeartbeat = false;
         recordLeaderContact(m);
         if (m.commit() <= raft.log.lastIndex()) {
             invalidHeartbeatTicks = 0;

@@ -142,9 +142,13 @@ class PeerMessageValidatorTest {
         }
         assertEquals(commit, follower.commit());
 
+        // The leader also repeats appends, which the follower rejects.
+        Message append =
+                MessageFactory.append(2, 1, term, new EntryId(term, commit + 1), List.of(), 0);
         for (int tick = 0; tick < TestGroup.ELECTION_TICKS; tick++) {
             follower.node.step(invalid);
             follower.tick(1);
+            follower.node.step(append);
         }
         var e = assertThrows(IllegalStateException.class, () -> follower.node.step(invalid));
         assertTrue(

@@ -16,6 +16,7 @@ import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.MemberUpdateRequest;
 import io.quorate.api.proto.RangeRequest;
+import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;
@@ -31,15 +32,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import java.util.regex.Pattern;
 
 /** Tests bootstrapping and joining a cluster, and the errors when that fails. */
 @Tag("ci")
@@ -97,7 +101,72 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
         String message = startError(config("c", "new-data-dir", false, Cluster.DEFAULT));
-        assertTrue(message.endsWith(" has already been bootstrapped"), message);
+        assertTrue(message.contains(" has already been bootstrapped; "), message);
+        assertEquals(message, startError(config("c", "new-data-dir", true, Cluster.DEFAULT)));
+
+        put(servers.get(0), "key", "value");
+        String removedId = argumentOf("etcdctl member remove (\\w+)", message);
+        retryChange(() -> removeMember(servers.get(0), Long.parseUnsignedLong(removedId, 16)));
+        assertEquals("value", get(addAsAdvised(servers.subList(0, 2), message), "key"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tcp", "rafthttp"})
+    void clusterOfTwoEmptyMembersYieldsToTheMemberWithData(String transportName) throws Exception {
+        transport = transportName;
+        List<EtcdServer> servers = bootstrap("a", "b", "c");
+        put(servers.get(2), "key", "acknowledged");
+        servers.forEach(server -> server.node().skipLeadershipTransfer());
+        servers.forEach(EtcdServer::close);
+        List<EtcdServer> emptyServers =
+                List.of(
+                        start(config("a", "empty-a", false, Cluster.DEFAULT)),
+                        start(config("b", "empty-b", false, Cluster.DEFAULT)));
+        for (EtcdServer server : emptyServers) server.ready().get(60, TimeUnit.SECONDS);
+        put(emptyServers.get(0), "key", "other");
+        assertEquals("other", get(emptyServers.get(1), "key"));
+
+        // The initial corruption check must not take the other cluster's hashes for the right ones.
+        var check = new CorruptCheck(true, Duration.ZERO, Duration.ZERO);
+        EtcdServer intact =
+                start(
+                        CorruptMemberIT.withCorruptCheck(
+                                config("c", "c", false, Cluster.DEFAULT), check));
+        String message = "";
+        for (EtcdServer server : emptyServers) {
+            message =
+                    assertThrows(
+                                    ExecutionException.class,
+                                    () -> server.terminated().get(60, TimeUnit.SECONDS))
+                            .getMessage();
+            assertTrue(message.contains("has run with another data directory"), message);
+        }
+        assertFalse(intact.terminated().isDone());
+        emptyServers.forEach(EtcdServer::close);
+        intact.close();
+
+        assertTrue(message.contains("--force-new-cluster"), message);
+        var forced = new Cluster(transport, Map.of(), true, 1, true, true);
+        EtcdServer survivor = start(config("c", "c", false, forced));
+        survivor.ready().get(60, TimeUnit.SECONDS);
+        peerUrlsByName.remove("a");
+        assertEquals("acknowledged", get(addAsAdvised(List.of(survivor), message), "key"));
+    }
+
+    /** Adds and starts a member with the name and the URL that an error message gives. */
+    private EtcdServer addAsAdvised(List<EtcdServer> servers, String message) throws Exception {
+        retryChange(
+                () -> addMember(servers.getFirst(), argumentOf("--peer-urls=([^\"]+)", message)));
+        // A linearizable read, so that whichever peer the new member asks knows of it.
+        servers.forEach(this::members);
+        String name = argumentOf("etcdctl member add (\\w+)", message);
+        EtcdServer replacement = start(config(name, "replacement", true, Cluster.DEFAULT));
+        replacement.ready().get(60, TimeUnit.SECONDS);
+        return replacement;
+    }
+
+    private static String argumentOf(String regex, String message) {
+        return Pattern.compile(regex).matcher(message).results().findFirst().orElseThrow().group(1);
     }
 
     /** Returns the error message of a member that fails to start. */

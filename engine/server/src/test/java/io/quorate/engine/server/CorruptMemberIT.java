@@ -106,7 +106,7 @@ final class CorruptMemberIT extends ClusterTestBase {
         }
     }
 
-    private static ServerConfig withCorruptCheck(ServerConfig config, CorruptCheck check) {
+    static ServerConfig withCorruptCheck(ServerConfig config, CorruptCheck check) {
         MaintenanceConfig defaults = config.maintenance();
         return new ServerConfig(
                 config.name(),

@@ -1,9 +1,11 @@
 package io.quorate.engine.node.codec;
 
 import static com.google.protobuf.CodedOutputStream.computeByteArraySizeNoTag;
+import static com.google.protobuf.CodedOutputStream.computeBytesSizeNoTag;
 import static com.google.protobuf.CodedOutputStream.computeMessageSizeNoTag;
 import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
@@ -25,8 +27,8 @@ import java.util.List;
  *
  * <p>The type is written first, so that a transport can inspect it. Numeric fields are written even
  * if they are 0, as in etcd 3.5 and 3.6, and are optional when decoding. The responses of storage
- * messages are local and are not encoded. An {@link Envelope} adds two fields, which etcd ignores,
- * and may add an offset to the type.
+ * messages are local and are not encoded. An {@link Envelope} adds three fields, which etcd
+ * ignores, and may add an offset to the type.
  */
 public final class RaftMessageCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -50,6 +52,7 @@ public final class RaftMessageCodec {
     // The tags of Quorate's own fields, which take two bytes.
     private static final int VERSION = 1000 << 3 | VARINT;
     private static final int REQUESTED_VERSION = 1001 << 3 | VARINT;
+    private static final int IDENTITY = 1002 << 3 | BYTES;
 
     /** Added to the type of a restricted message. */
     private static final int RESTRICTED_TYPE_OFFSET = 64;
@@ -90,9 +93,11 @@ public final class RaftMessageCodec {
                         ? null
                         : SnapshotMetadataCodec.toProto(message.snapshot());
         int snapshotBytes = snapshot == null ? 0 : 1 + computeMessageSizeNoTag(snapshot);
+        ByteString identity = envelope.identity();
         long size =
                 encodedSize(message)
                         + snapshotBytes
+                        + (identity.isEmpty() ? 0 : 2 + computeBytesSizeNoTag(identity))
                         + versionSize(envelope.version())
                         + versionSize(envelope.requestedVersion());
         byte[] bytes = new byte[Math.toIntExact(size)];
@@ -122,6 +127,9 @@ public final class RaftMessageCodec {
             writeField(out, VOTE, message.vote());
             writeVersion(out, VERSION, envelope.version());
             writeVersion(out, REQUESTED_VERSION, envelope.requestedVersion());
+            if (!identity.isEmpty()) {
+                out.writeBytes(WireFormat.getTagFieldNumber(IDENTITY), identity);
+            }
         } catch (IOException e) {
             throw new AssertionError("computed message size is too small", e);
         }
@@ -234,6 +242,7 @@ public final class RaftMessageCodec {
         boolean restricted = false;
         int version = Envelope.NO_VERSION;
         int requestedVersion = Envelope.NO_VERSION;
+        ByteString identity = ByteString.EMPTY;
         long to = 0;
         long from = 0;
         long term = 0;
@@ -277,6 +286,7 @@ public final class RaftMessageCodec {
                 case VOTE -> vote = in.readUInt64();
                 case VERSION -> version = in.readUInt32();
                 case REQUESTED_VERSION -> requestedVersion = in.readUInt32();
+                case IDENTITY -> identity = in.readBytes();
                 default -> in.skipField(tag);
             }
         }
@@ -297,7 +307,7 @@ public final class RaftMessageCodec {
                         rejectHint,
                         context,
                         List.of());
-        return new Envelope(message, restricted, version, requestedVersion);
+        return new Envelope(message, restricted, version, requestedVersion, identity);
     }
 
     private static Entry readEntry(CodedInputStream in) throws IOException {

@@ -2,6 +2,8 @@ package io.quorate.engine.node.maintenance;
 
 import static java.lang.System.Logger.Level.WARNING;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.client.Request;
@@ -14,6 +16,7 @@ import io.quorate.spi.storage.LogIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,20 +27,30 @@ import java.util.function.Supplier;
  * sequentially, so each unresponsive URL costs one timeout.
  */
 public final class PeerHashClient implements PeerHashes {
+    /** The request header with the cluster identity of the sender, in Base64 (ADR 41). */
+    public static final String IDENTITY_HEADER = "X-Quorate-Cluster-Identity";
+
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final LogIdentity identity;
+    private final Supplier<ByteString> clusterIdentity;
     private final Supplier<List<Member>> members;
     private final PeerHttpClient client;
 
     /**
      * Creates a client.
      *
+     * @param clusterIdentity supplies the encoded identity, by which a peer that has lost its data
+     *     directory recognizes that its hashes are not comparable
      * @param members supplies the current members
      */
     public PeerHashClient(
-            LogIdentity identity, Supplier<List<Member>> members, PeerHttpClient client) {
+            LogIdentity identity,
+            Supplier<ByteString> clusterIdentity,
+            Supplier<List<Member>> members,
+            PeerHttpClient client) {
         this.identity = identity;
+        this.clusterIdentity = clusterIdentity;
         this.members = members;
         this.client = client;
     }
@@ -86,7 +99,11 @@ public final class PeerHashClient implements PeerHashes {
             throws IOException {
         Request request =
                 client.request("GET", path)
-                        .withHeader("X-Etcd-Cluster-ID", Long.toHexString(identity.clusterId()));
+                        .withHeader("X-Etcd-Cluster-ID", Long.toHexString(identity.clusterId()))
+                        .withHeader(
+                                IDENTITY_HEADER,
+                                Base64.getEncoder()
+                                        .encodeToString(clusterIdentity.get().toByteArray()));
         if (!json.isEmpty()) {
             request = request.withBody("application/json", json.getBytes(StandardCharsets.UTF_8));
         }

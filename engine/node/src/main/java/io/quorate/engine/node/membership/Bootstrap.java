@@ -3,6 +3,8 @@ package io.quorate.engine.node.membership;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.ConfStates;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
@@ -62,6 +64,10 @@ public record Bootstrap(
                 ForceNewCluster.appendRemovals(log, state, restartedBootstrap.identity);
             }
             return restartedBootstrap;
+        }
+        // A new log must not inherit the identity of the data that it replaces.
+        if (log.identity() == null && !cluster.identityStore().read().isEmpty()) {
+            cluster.identityStore().write(ByteString.EMPTY);
         }
         return cluster.clusterToJoin()
                 .map(existingCluster -> join(config, existingCluster, log))

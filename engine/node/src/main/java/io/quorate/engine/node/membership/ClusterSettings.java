@@ -15,6 +15,7 @@ import java.util.Optional;
  *     added; empty to bootstrap a new cluster
  * @param forceNewCluster whether to remove all other members and continue with the local data
  * @param electionTickAdvance whether to shorten the first election timeout once peers are connected
+ * @param identityStore keeps the IDs of the members' data directories
  */
 public record ClusterSettings(
         Optional<TransportFactory> transportFactory,
@@ -22,22 +23,18 @@ public record ClusterSettings(
         int maxLearners,
         Optional<ExistingCluster> clusterToJoin,
         boolean forceNewCluster,
-        boolean electionTickAdvance) {
+        boolean electionTickAdvance,
+        IdentityStore identityStore) {
     public static final int DEFAULT_MAX_LEARNERS = 1;
 
     /** A single-member cluster without a peer transport. */
     public static final ClusterSettings STANDALONE =
             new ClusterSettings(
-                    Optional.empty(), true, DEFAULT_MAX_LEARNERS, Optional.empty(), false, true);
-
-    /** Returns etcd's default settings with the given transport. */
-    public static ClusterSettings withTransport(TransportFactory transportFactory) {
-        return new ClusterSettings(
-                Optional.of(transportFactory),
-                true,
-                DEFAULT_MAX_LEARNERS,
-                Optional.empty(),
-                false,
-                true);
-    }
+                    Optional.empty(),
+                    true,
+                    DEFAULT_MAX_LEARNERS,
+                    Optional.empty(),
+                    false,
+                    true,
+                    IdentityStore.NONE);
 }

@@ -60,15 +60,18 @@ public final class FirstStartValidator {
         // Skip the check after an interrupted first start: on a full disk, a member publishes its
         // client URLs before its first log record is durable.
         if (logIdentity.isPresent()) return;
-        boolean hasPublished =
-                clusterProbe.get().stream()
-                        .flatMap(cluster -> cluster.members().stream())
-                        .anyMatch(member ->
-                                member.id() == memberId && !member.clientUrls().isEmpty());
-        if (hasPublished) {
-            throw new IllegalArgumentException(
-                    "member " + Long.toHexString(memberId) + " has already been bootstrapped");
-        }
+        clusterProbe.get().stream()
+                .flatMap(cluster -> cluster.members().stream())
+                .filter(member -> member.id() == memberId)
+                .forEach(FirstStartValidator::requireNeverStarted);
+    }
+
+    /** Rejects a member that has published its client URLs. The message begins like etcd's. */
+    private static void requireNeverStarted(Member self) {
+        if (self.clientUrls().isEmpty()) return;
+        String advice = IdentityGate.replacementAdvice(self.id(), self.name(), self.peerUrls());
+        throw new IllegalArgumentException(
+                "member %x has already been bootstrapped; %s".formatted(self.id(), advice));
     }
 
     /**
@@ -77,8 +80,8 @@ public final class FirstStartValidator {
      * @param ownUrls the peer URLs of this member
      * @param configuredPeerUrls the peer URLs of each member of the initial cluster
      * @param sameUrls tests whether two lists of URLs denote the same addresses
-     * @throws IllegalArgumentException if no identity is stored, and no peer responds or the
-     *     members differ from the configured ones; the messages are etcd's
+     * @throws IllegalArgumentException if no identity is stored, and no peer responds, the members
+     *     differ from the configured ones, or this member has run before; the messages are etcd's
      */
     public ExistingCluster clusterToJoin(
             List<String> ownUrls,
@@ -105,6 +108,9 @@ public final class FirstStartValidator {
                                 .formatted(member.id(), member.peerUrls()));
             }
         }
+        existingCluster.members().stream()
+                .filter(member -> sameUrls.test(ownUrls, member.peerUrls()))
+                .forEach(FirstStartValidator::requireNeverStarted);
         return existingCluster;
     }
 

@@ -237,7 +237,14 @@ final class ReconfigValidatorTest {
 
     private ReconfigValidator validator(boolean strict) {
         return new ReconfigValidator(
-                new ClusterSettings(Optional.empty(), strict, 1, Optional.empty(), false, false),
+                new ClusterSettings(
+                        Optional.empty(),
+                        strict,
+                        1,
+                        Optional.empty(),
+                        false,
+                        false,
+                        IdentityStore.NONE),
                 1,
                 state,
                 Optional.of(this::connectedSince),

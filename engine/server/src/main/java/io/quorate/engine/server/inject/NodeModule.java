@@ -13,6 +13,7 @@ import io.quorate.engine.node.admission.AdmissionChain;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.metrics.StorageMetrics;
 import io.quorate.engine.server.bootstrap.ClusterJoiner;
 import io.quorate.engine.server.bootstrap.InitialMembership;
@@ -30,6 +31,7 @@ import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DecoratorCheck;
 import io.quorate.engine.server.storage.DiskMetrics;
+import io.quorate.engine.server.storage.IdentityFile;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.spi.storage.StorageProvider;
@@ -146,7 +148,7 @@ final class NodeModule {
 
     @Provides
     static ClusterSettings clusterSettings(
-            ServerConfig config, PeerNetwork network, Bootstrap bootstrap) {
+            ServerConfig config, PeerNetwork network, Bootstrap bootstrap, PluginRegistry plugins) {
         ServerConfig.Cluster cluster = config.cluster();
         return new ClusterSettings(
                 Optional.of(network),
@@ -154,7 +156,10 @@ final class NodeModule {
                 cluster.maxLearners(),
                 bootstrap.clusterToJoin(),
                 cluster.forceNewCluster(),
-                cluster.electionTickAdvance());
+                cluster.electionTickAdvance(),
+                Stores.isDurable(config.storage(), plugins)
+                        ? new IdentityFile(config.memberDir())
+                        : IdentityStore.NONE);
     }
 
     @Provides

@@ -119,6 +119,7 @@ public final class StorageMigration {
             if (transport.isPresent()) {
                 target.describe(MemberDescriptor.of(request.to, transport.get()));
             }
+            target.inheritIdentity(source);
             target.commit();
             return new Result(stateDigest.count, logDigest.count, stateDigest.hex, logDigest.hex);
         }

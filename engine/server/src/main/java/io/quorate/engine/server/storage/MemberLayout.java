@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
  *
  * <pre>
  * member/descriptor   Quorate: {@link MemberDescriptor}
+ * member/identity     Quorate: {@link IdentityFile}
  * member/state/       Quorate: the state store
  * member/log/         Quorate: the Raft log, unless it is in the WAL directory
  * member/snap/        etcd's database and snapshot files, or {@link EtcdGuard}

@@ -1,5 +1,7 @@
 package io.quorate.engine.server.storage;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
@@ -194,6 +196,12 @@ public final class StagedDataDirectory implements AutoCloseable {
     /** Writes the descriptor of the new directory. Otherwise, the member's first start does. */
     public void describe(MemberDescriptor descriptor) throws IOException {
         descriptor.write(stagingDir);
+    }
+
+    /** Makes the new directory the successor of a member's directory, in the eyes of its peers. */
+    public void inheritIdentity(MemberLayout source) {
+        ByteString identity = new IdentityFile(source.memberDir()).read();
+        if (!identity.isEmpty()) new IdentityFile(stagingDir).write(identity);
     }
 
     private void createTokenFile(Path directory) throws IOException {

@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.IdentityFile;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Keyspace;
@@ -88,6 +91,8 @@ class StorageMigrationTest {
         Path intermediateDir = directory.resolve("b");
         Path finalDir = directory.resolve("c");
         writeMemberData(sourceDir, "file");
+        ByteString identity = ByteString.copyFromUtf8("identity");
+        new IdentityFile(sourceDir.resolve("member")).write(identity);
         var firstResult =
                 StorageMigration.run(
                         new StorageMigration.Request(
@@ -105,6 +110,7 @@ class StorageMigrationTest {
         assertEquals(600, firstResult.records());
         assertEquals(28, firstResult.entries());
         assertEquals(firstResult, secondResult);
+        assertEquals(identity, new IdentityFile(finalDir.resolve("member")).read());
         RaftLog log = openStore(ServerConfig.logDir(finalDir), "file", Part.LOG, RaftLog.class);
         assertEquals(new LogIdentity(7, 8), log.identity());
         assertEquals(12, log.baseIndex());

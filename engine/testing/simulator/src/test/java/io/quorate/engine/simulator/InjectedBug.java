@@ -153,6 +153,11 @@ enum InjectedBug {
             "node/src/main/java/io/quorate/engine/node/membership/FirstStartValidator.java",
             "if (logIdentity.isPresent()) return;",
             ""),
+    IDENTITY_NOT_CHECKED(
+            Scenario.LOST_VOLUME,
+            "node/src/main/java/io/quorate/engine/node/PeerManager.java",
+            "identityGate.check(from, envelope);",
+            "List.of();"),
     STORED_COMMIT_INDEX_TRUSTED(
             Scenario.MEMBERSHIP,
             "node/src/main/java/io/quorate/engine/node/storage/RaftLogStorage.java",

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.http;
 
 import io.helidon.http.Header;
+import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
 import io.helidon.http.Status;
@@ -13,6 +14,7 @@ import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.v2store.V2Store;
@@ -34,6 +36,8 @@ import java.util.concurrent.CompletionException;
  * The peer endpoints for liveness probes, replication progress, downgrade status and data hashes.
  */
 final class PeerStatusEndpoints implements HttpService {
+    private static final HeaderName IDENTITY_HEADER =
+            HeaderNames.create(PeerHashClient.IDENTITY_HEADER);
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final Header TEXT_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain");
@@ -138,7 +142,9 @@ final class PeerStatusEndpoints implements HttpService {
 
     private boolean rejectIfOtherCluster(ServerRequest request, ServerResponse response) {
         String clusterId = request.headers().first(ClusterIdHeader.NAME).orElse("");
-        if (clusterId.isEmpty() || clusterId.equals(ClusterIdHeader.of(node).get())) {
+        String identity = request.headers().first(IDENTITY_HEADER).orElse("");
+        if ((clusterId.isEmpty() || clusterId.equals(ClusterIdHeader.of(node).get()))
+                && !node.isOtherCluster(identity)) {
             return false;
         }
         PlainResponses.sendError(

@@ -55,6 +55,13 @@ final class InvariantChecker {
      * it is durable, so it is recorded when the candidate becomes leader.
      */
     void onSend(NodeIncarnation incarnation, Message message) {
+        boolean counts =
+                message.type() == MessageType.VOTE_RESP || message.type() == MessageType.APP_RESP;
+        if (counts && !message.reject() && incarnation.machine().hasLostVolume()) {
+            throw new InvariantViolationError(
+                    "lost volume: %s has none of its data, but sends %s in term %d"
+                            .formatted(incarnation, message.type(), message.term()));
+        }
         if (message.type() == MessageType.VOTE) {
             checkVoteRequestIsDurable(incarnation, message.term());
         }
@@ -80,7 +87,7 @@ final class InvariantChecker {
     void onStart(NodeIncarnation incarnation) {
         VoterTerm lastVote = lastVoteByMember.get(incarnation.machine().id());
         HardState storedState = incarnation.log().hardState();
-        if (lastVote != null) {
+        if (lastVote != null && !incarnation.machine().hasLostVolume()) {
             boolean lostVote =
                     storedState.term() < lastVote.term()
                             || storedState.term() == lastVote.term()

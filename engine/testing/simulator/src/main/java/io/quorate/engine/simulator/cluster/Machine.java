@@ -28,9 +28,11 @@ import java.util.Optional;
 final class Machine {
     private final SimulatedCluster cluster;
     private final String name;
-    private final VirtualDisk disk;
     private final Optional<ExistingCluster> clusterToJoin;
     private final long id;
+    private VirtualDisk disk;
+    // The disk with the member's data while the member runs on an empty one, and otherwise null.
+    private @Nullable VirtualDisk lostDisk;
     private int startCount;
     private @Nullable NodeIncarnation incarnation;
     private boolean retired;
@@ -52,13 +54,32 @@ final class Machine {
         this.name = name;
         this.id = id;
         this.clusterToJoin = clusterToJoin;
-        this.disk =
-                new VirtualDisk(
-                        cluster.scheduler(),
-                        cluster.random(),
-                        name,
-                        cluster.storageFactory().create(name, cluster.random()),
-                        cluster.settings().commitsPerFlush());
+        this.disk = newDisk();
+    }
+
+    private VirtualDisk newDisk() {
+        return new VirtualDisk(
+                cluster.scheduler(),
+                cluster.random(),
+                name,
+                cluster.storageFactory().create(name, cluster.random()),
+                cluster.settings().commitsPerFlush());
+    }
+
+    /** Replaces the disk with an empty one. The machine must be down. */
+    void loseVolume() {
+        lostDisk = disk;
+        disk = newDisk();
+    }
+
+    /** Puts the lost disk back. The machine must be down. */
+    void remountVolume() {
+        disk = requireNonNull(lostDisk);
+        lostDisk = null;
+    }
+
+    boolean hasLostVolume() {
+        return lostDisk != null;
     }
 
     static String peerUrl(String name) {
@@ -141,7 +162,8 @@ final class Machine {
                         2,
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         false,
-                        true);
+                        true,
+                        disk);
         return Node.start(config, clusterSettings, log, store, metrics, listener, runtime);
     }
 
@@ -172,6 +194,8 @@ final class Machine {
 
     /** Returns the member list of the first peer that has one, however far that peer lags. */
     private Optional<ExistingCluster> probePeers() {
+        // After a lost volume, no peer that has seen the member run responds in time.
+        if (hasLostVolume()) return clusterToJoin;
         if (startCount == 1 && clusterToJoin.isPresent()) return clusterToJoin;
         return cluster.machines().stream()
                 .filter(Machine::isUp)

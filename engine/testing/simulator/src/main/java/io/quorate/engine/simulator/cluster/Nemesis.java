@@ -20,6 +20,7 @@ public final class Nemesis {
     private final RandomGenerator random;
     private boolean stopped;
     private int joinerCount;
+    private int wrongVolumeExitCount;
 
     Nemesis(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -54,6 +55,7 @@ public final class Nemesis {
         CHANGE_MANY(4),
         COMPACT(4),
         CHANGE_PROTOCOL(0),
+        LOSE_VOLUME(0),
         REJECT_LEADER(8),
         FALSE_DOWN_REPORTS(8);
 
@@ -179,6 +181,7 @@ public final class Nemesis {
             }
             case COMPACT -> compact(victim);
             case CHANGE_PROTOCOL -> changeRequestedProtocol(victim, leader);
+            case LOSE_VOLUME -> loseVolume(victim);
             case REJECT_LEADER -> {
                 isolate(leader);
                 cluster.network().reportDown(leader.id());
@@ -383,6 +386,51 @@ public final class Nemesis {
                         .orElse(victim);
         machine.requestsEtcdProtocol = !machine.requestsEtcdProtocol;
         crash(machine);
+    }
+
+    /**
+     * Restarts a member on an empty disk, within the guarantee of ADR 41: the others have their
+     * data and have seen it start.
+     */
+    private void loseVolume(Machine victim) {
+        if (cluster.settings().initialCluster().size() == 1
+                || victim.incarnation().node().state().members().stream()
+                                .filter(member -> !member.learner())
+                                .count()
+                        < 3
+                || !cluster.machines().stream().allMatch(other -> hasSeenStart(other, victim))) {
+            return;
+        }
+        crash(victim);
+        victim.loseVolume();
+    }
+
+    private static boolean hasSeenStart(Machine observer, Machine subject) {
+        return observer.isUp()
+                && !observer.hasLostVolume()
+                && observer.incarnation().node().state().members().stream()
+                        .anyMatch(m -> m.id() == subject.id() && !m.clientUrls().isEmpty());
+    }
+
+    /**
+     * Handles the exit of a member that runs on an empty disk. The operator mounts the right
+     * volume, removes the member, or lets it restart.
+     */
+    void onWrongVolume(Machine machine) {
+        wrongVolumeExitCount++;
+        crash(machine);
+        Machine leader = cluster.leader();
+        if (stopped || random.nextBoolean()) {
+            machine.remountVolume();
+        } else if (leader != null && random.nextBoolean()) {
+            leader.incarnation().node().reconfigure(new Command.MemberRemove(machine.id()));
+            leader.incarnation().scheduleReadyLoops();
+        }
+    }
+
+    /** Returns how often a member has exited because it ran on an empty disk. */
+    int wrongVolumeExitCount() {
+        return wrongVolumeExitCount;
     }
 
     private void compact(Machine machine) {

@@ -436,6 +436,10 @@ final class NodeIncarnation implements NodeListener, Workers {
 
     @Override
     public void failed(Throwable cause) {
+        if (machine.hasLostVolume() && String.valueOf(cause).contains("etcdctl member remove")) {
+            executeAfter(0, "exits", () -> cluster.nemesis().onWrongVolume(machine));
+            return;
+        }
         throw cluster.recordViolation(
                 new InvariantViolationError(this + " failed unexpectedly: " + cause, cause));
     }

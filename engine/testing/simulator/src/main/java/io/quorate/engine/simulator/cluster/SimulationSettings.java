@@ -70,6 +70,10 @@ public record SimulationSettings(
                 generalSettings.faultWeights.put(Nemesis.Fault.CHANGE_PROTOCOL, 200);
                 yield generalSettings;
             }
+            case LOST_VOLUME -> {
+                generalSettings.faultWeights.put(Nemesis.Fault.LOSE_VOLUME, 400);
+                yield generalSettings;
+            }
             case RELIABLE -> generalSettings.withReliableNetwork(3);
         };
     }

@@ -2,6 +2,9 @@ package io.quorate.engine.simulator.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+
+import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.storage.StableStorage;
 import io.quorate.spi.storage.StorageException;
@@ -19,7 +22,7 @@ import java.util.random.RandomGenerator;
  * and covers the writes made before it began. A crash keeps a random prefix of the unsynced log
  * writes and, independently, of the unflushed state store commits.
  */
-final class VirtualDisk {
+final class VirtualDisk implements IdentityStore {
     private static final long MICRO = 1_000;
     private static final long MILLI = 1_000 * MICRO;
     private static final int MAX_LAZY_COMMITS = 512;
@@ -39,6 +42,7 @@ final class VirtualDisk {
     private long syncGeneration;
     private long stalledUntil;
     private long fullUntil;
+    private ByteString identity = ByteString.EMPTY;
     // Null if no action is registered.
     private EventScheduler.@Nullable Action afterNextWrite;
 
@@ -120,6 +124,18 @@ final class VirtualDisk {
             states.removeFirst();
         }
         incarnation = null;
+    }
+
+    // ---- identity
+
+    @Override
+    public ByteString read() {
+        return identity;
+    }
+
+    @Override
+    public void write(ByteString newIdentity) {
+        identity = newIdentity;
     }
 
     // ---- log

@@ -8,6 +8,8 @@ public enum Scenario {
     MEMBERSHIP,
     /** Frequent restarts that change the cluster protocol version that a member requests. */
     PROTOCOL,
+    /** Frequent restarts of a member on an empty disk. */
+    LOST_VOLUME,
     /** Three members on a network that loses nothing, for tests that inject their own faults. */
     RELIABLE
 }

@@ -1,0 +1,248 @@
+package io.quorate.engine.node.membership;
+
+import static java.lang.System.Logger.Level.WARNING;
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.codec.Envelope;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterIdentity.DirectoryId;
+import io.quorate.engine.node.membership.ClusterIdentity.Origin;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.raft.protocol.MessageType;
+import io.quorate.engine.state.StateMachine;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageException;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+/**
+ * Keeps a member that has lost its data directory from being taken for its former self (ADR 41).
+ * Thread-safe.
+ *
+ * <p>Every message carries the {@link ClusterIdentity} of its sender. The receiver stores the
+ * directories that are new to it before Raft sees the message. If the two disagree about any
+ * directory, it drops the message and responds with a <em>refusal</em>. Both sides do so, and
+ * safety depends on nothing else. Messages of etcd and of earlier builds have no identity and pass.
+ *
+ * <p>The first matching row decides whether a member that receives a refusal exits:
+ *
+ * <pre>
+ * condition                                                          exits
+ * -----------------------------------------------------------------  -----
+ * the peer knows no other directory of this member                   no
+ * this member knows another directory of the peer                    no
+ * this member has nothing from a leader                              yes
+ * its directory started empty, and after the one that the peer knows yes
+ * otherwise                                                          no
+ * </pre>
+ */
+public final class IdentityGate {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    /** The term of the entries that a bootstrap or a restore writes. Leaders have later terms. */
+    private static final long INITIAL_TERM = 1;
+
+    /** The type of a refusal. Raft never sends it, and its context names the refused directory. */
+    private static final MessageType REFUSAL = MessageType.UNREACHABLE;
+
+    private final long memberId;
+    private final NodeConfig config;
+    private final IdentityStore store;
+    private final StateMachine state;
+    private final DirectoryId ownDirectory;
+    private final boolean startedWithoutEntries;
+
+    /** The directories to refuse at the next tick, by member ID. */
+    private final Map<Long, DirectoryId> refusals = new ConcurrentHashMap<>();
+
+    /** Serializes changes of the identity. Messages that change nothing do not wait for it. */
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private volatile ClusterIdentity identity;
+    private volatile boolean unsaved;
+
+    /** The peer that has shown this member's directory to be the wrong one, or 0. */
+    private volatile long refusedBy;
+
+    /**
+     * Loads the identity, and assigns the directory's ID if it has none.
+     *
+     * @param log initialized, and not in use by Raft yet
+     * @throws StorageException if the identity cannot be read or written
+     */
+    public IdentityGate(
+            NodeConfig config,
+            ClusterSettings cluster,
+            RaftLog log,
+            StateMachine state,
+            NodeRuntime runtime) {
+        this.memberId = requireNonNull(log.identity()).memberId();
+        this.config = config;
+        this.store = cluster.identityStore();
+        this.state = state;
+        this.startedWithoutEntries = log.term(log.lastIndex()) <= INITIAL_TERM;
+        ClusterIdentity stored = ClusterIdentity.decode(store.read());
+        DirectoryId directory = stored.directoryOf(memberId);
+        if (directory == null) {
+            Origin origin =
+                    !FirstStartValidator.isFirstStart(log, state.applied())
+                            ? Origin.IMPORTED
+                            : cluster.clusterToJoin().isPresent()
+                                    ? Origin.JOINED
+                                    : Origin.BOOTSTRAPPED;
+            directory =
+                    new DirectoryId(
+                            runtime.random().nextLong(), runtime.wallClock().millis(), origin);
+            stored = ClusterIdentity.of(memberId, directory);
+            store.write(stored.encoded());
+        }
+        this.ownDirectory = directory;
+        this.identity = stored;
+    }
+
+    /** Returns the encoded identity, for an outgoing message or request. */
+    public ByteString identity() {
+        return identity.encoded();
+    }
+
+    /**
+     * Tests whether a peer's identity contradicts this member's, and changes nothing.
+     *
+     * @throws IllegalArgumentException if the identity is malformed
+     */
+    public boolean conflictsWith(ByteString peerIdentity) {
+        return !identity.conflictsWith(prune(ClusterIdentity.decode(peerIdentity))).isEmpty();
+    }
+
+    /**
+     * Checks an incoming message. Blocks for an fsync if it lists a directory that is new to this
+     * member.
+     *
+     * @param from the member ID of the connection
+     * @return the IDs of the members whose directories are in dispute. Unless it is empty, the
+     *     message must be dropped
+     * @throws IllegalArgumentException if the identity is malformed
+     */
+    public List<Long> check(long from, Envelope envelope) {
+        ByteString encoded = envelope.identity();
+        if (encoded.isEmpty() || encoded.equals(identity.encoded())) return List.of();
+        ClusterIdentity peer = prune(ClusterIdentity.decode(encoded));
+        List<Long> conflicts = merge(peer);
+        DirectoryId sender = peer.directoryOf(from);
+        if (conflicts.isEmpty() || sender == null) return conflicts;
+        refusals.put(from, sender);
+        Message message = envelope.message();
+        if (message.type() == REFUSAL
+                && Arrays.equals(message.context(), context(ownDirectory))
+                && conflicts.contains(memberId)
+                && !conflicts.contains(from)
+                && mustYieldTo(requireNonNull(peer.directoryOf(memberId)))) {
+            refusedBy = from;
+        }
+        return conflicts;
+    }
+
+    /** Returns whether another directory of this member takes precedence over its own. */
+    private boolean mustYieldTo(DirectoryId other) {
+        if (startedWithoutEntries && state.applied().term() <= INITIAL_TERM) return true;
+        return ownDirectory.origin() != Origin.IMPORTED
+                && ownDirectory.createdMillis() > other.createdMillis();
+    }
+
+    private ClusterIdentity prune(ClusterIdentity candidate) {
+        return candidate.without(id -> id != memberId && state.isRemovedMember(id));
+    }
+
+    /** Stores the directories that only the peer knows, unless there are conflicts to return. */
+    private List<Long> merge(ClusterIdentity peer) {
+        while (true) {
+            ClusterIdentity current = identity;
+            ClusterIdentity own = prune(current);
+            List<Long> conflicts = own.conflictsWith(peer);
+            ClusterIdentity merged = own.merge(peer);
+            if (!conflicts.isEmpty() || merged.encoded().equals(current.encoded())) {
+                return conflicts;
+            }
+            lock.lock();
+            try {
+                if (identity.encoded().equals(current.encoded())) {
+                    save(merged);
+                    return List.of();
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** Replaces the identity, even if it cannot be written: a full disk must not stop a member. */
+    private void save(ClusterIdentity next) {
+        try {
+            store.write(next.encoded());
+            unsaved = false;
+        } catch (StorageException e) {
+            if (!unsaved) {
+                LOG.log(
+                        WARNING,
+                        "failed to save the cluster identity; retrying",
+                        LogFields.of("error", String.valueOf(e.getMessage())));
+            }
+            unsaved = true;
+        }
+        identity = next;
+    }
+
+    /**
+     * Sends the pending refusals, and retries a failed write. Called at each Raft tick.
+     *
+     * @param onFailure stops the member if its directory is the wrong one
+     */
+    public void tick(Consumer<Envelope> sender, Consumer<Throwable> onFailure) {
+        for (long to : refusals.keySet()) {
+            byte[] context = context(requireNonNull(refusals.remove(to)));
+            var refusal =
+                    new Message(
+                            REFUSAL, to, memberId, 0, 0, 0, List.of(), 0, 0, null, true, 0, context,
+                            List.of());
+            sender.accept(Envelope.of(refusal, false).withIdentity(identity()));
+        }
+        if (unsaved && lock.tryLock()) {
+            try {
+                save(identity);
+            } finally {
+                lock.unlock();
+            }
+        }
+        if (refusedBy != 0) {
+            String advice = replacementAdvice(memberId, config.name(), config.peerUrls());
+            onFailure.accept(
+                    new IllegalStateException(
+                            "member %x has run with another data directory, which member %x knows; %s. If the cluster was restored or created anew on purpose, stop member %x instead, and do the same with its data"
+                                    .formatted(memberId, refusedBy, advice, refusedBy)));
+        }
+    }
+
+    private static byte[] context(DirectoryId directory) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(directory.random()).array();
+    }
+
+    /** Returns the next steps for a member that was started without its data. */
+    static String replacementAdvice(long memberId, String name, List<String> peerUrls) {
+        return ("check --data-dir and that its volume is mounted. If the data is lost, run"
+                        + " \"etcdctl member remove %x\" and \"etcdctl member add %s"
+                        + " --peer-urls=%s\", and start this member with an empty data directory"
+                        + " and the printed settings. If a majority has lost its data, replace the"
+                        + " removal by one start of an intact member with --force-new-cluster")
+                .formatted(memberId, name, String.join(",", peerUrls));
+    }
+}

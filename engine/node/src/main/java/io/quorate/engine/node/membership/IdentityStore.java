@@ -1,0 +1,32 @@
+package io.quorate.engine.node.membership;
+
+import com.google.protobuf.ByteString;
+
+/** Keeps the encoded {@link ClusterIdentity} with a member's data. Calls are never concurrent. */
+public interface IdentityStore {
+    /** The store of a member whose data does not survive a restart. */
+    IdentityStore NONE =
+            new IdentityStore() {
+                @Override
+                public ByteString read() {
+                    return ByteString.EMPTY;
+                }
+
+                @Override
+                public void write(ByteString identity) {}
+            };
+
+    /**
+     * Returns what was last written, or no bytes if nothing was.
+     *
+     * @throws io.quorate.spi.storage.StorageException if the content is unreadable or corrupt
+     */
+    ByteString read();
+
+    /**
+     * Replaces the content atomically. Durable on return.
+     *
+     * @throws io.quorate.spi.storage.StorageException if the write fails
+     */
+    void write(ByteString identity);
+}

@@ -1,0 +1,70 @@
+package io.quorate.engine.server.storage;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.common.DurableFiles;
+import io.quorate.engine.node.membership.IdentityStore;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
+/**
+ * The file {@code member/identity}: a format version of one byte, the cluster identity (ADR 41),
+ * and the CRC32C of both. It is outside the stores, so snapshots do not contain it, and conversions
+ * in place keep it.
+ *
+ * @param memberDir the directory that holds the file
+ */
+public record IdentityFile(Path memberDir) implements IdentityStore {
+    private static final byte FORMAT = 1;
+    private static final int OVERHEAD_BYTES = 1 + Integer.BYTES;
+    private static final int MAX_BYTES = 64 << 10;
+
+    @Override
+    public ByteString read() {
+        byte[] content;
+        try (var in = Files.newInputStream(path())) {
+            content = in.readNBytes(MAX_BYTES);
+        } catch (NoSuchFileException e) {
+            return ByteString.EMPTY;
+        } catch (IOException e) {
+            throw StorageException.of("cannot read " + path(), e);
+        }
+        if (content.length >= OVERHEAD_BYTES) {
+            ByteString identity = ByteString.copyFrom(content, 1, content.length - OVERHEAD_BYTES);
+            if (Arrays.equals(content, encode(identity))) return identity;
+        }
+        throw new StorageException.CorruptionException(
+                path()
+                        + " is corrupt; remove this member from the cluster and add it again, or"
+                        + " stop all members and delete this file on each",
+                null);
+    }
+
+    @Override
+    public void write(ByteString identity) {
+        try {
+            DurableFiles.write(path(), encode(identity));
+        } catch (IOException e) {
+            throw StorageException.of("cannot write " + path(), e);
+        }
+    }
+
+    private static byte[] encode(ByteString identity) {
+        ByteBuffer out = ByteBuffer.allocate(identity.size() + OVERHEAD_BYTES).put(FORMAT);
+        identity.copyTo(out);
+        CRC32C crc = new CRC32C();
+        crc.update(out.array(), 0, out.position());
+        return out.putInt((int) crc.getValue()).array();
+    }
+
+    private Path path() {
+        return memberDir.resolve("identity");
+    }
+}
