@@ -158,7 +158,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         retryChange(
                 () -> addMember(servers.getFirst(), argumentOf("--peer-urls=([^\"]+)", message)));
         // A linearizable read, so that whichever peer the new member asks knows of it.
-        servers.forEach(this::members);
+        servers.stream().skip(1).forEach(this::members);
         String name = argumentOf("etcdctl member add (\\w+)", message);
         EtcdServer replacement = start(config(name, "replacement", true, Cluster.DEFAULT));
         replacement.ready().get(60, TimeUnit.SECONDS);

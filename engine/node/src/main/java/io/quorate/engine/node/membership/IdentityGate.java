@@ -205,6 +205,7 @@ public final class IdentityGate {
     /**
      * Sends the pending refusals, and retries a failed write. Called at each Raft tick.
      *
+     * @param sender attaches the {@link #identity} to a message, and sends it
      * @param onFailure stops the member if its directory is the wrong one
      */
     public void tick(Consumer<Envelope> sender, Consumer<Throwable> onFailure) {
@@ -214,7 +215,7 @@ public final class IdentityGate {
                     new Message(
                             REFUSAL, to, memberId, 0, 0, 0, List.of(), 0, 0, null, true, 0, context,
                             List.of());
-            sender.accept(Envelope.of(refusal, false).withIdentity(identity()));
+            sender.accept(Envelope.of(refusal, false));
         }
         if (unsaved && lock.tryLock()) {
             try {

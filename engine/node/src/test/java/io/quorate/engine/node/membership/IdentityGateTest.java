@@ -255,11 +255,11 @@ final class IdentityGateTest {
 
         /** Sends a heartbeat, and returns whether the receiver accepts it. */
         boolean send(Directory receiver) {
-            return deliver(heartbeat(id, receiver.id).withIdentity(gate.identity()), receiver);
+            return deliver(heartbeat(id, receiver.id), receiver);
         }
 
         boolean deliver(Envelope envelope, Directory receiver) {
-            byte[] bytes = RaftMessageCodec.encode(envelope);
+            byte[] bytes = RaftMessageCodec.encode(envelope.withIdentity(gate.identity()));
             return receiver.gate.check(id, RaftMessageCodec.decodeEnvelope(bytes)).isEmpty();
         }
     }
