@@ -38,7 +38,7 @@ import java.util.random.RandomGenerator;
  * @param reduceMessages whether to omit some messages that etcd-io/raft sends (ADR 28): commit
  *     notices need no response, a repeated probe carries no entries, and a follower's ReadIndex
  *     request counts as its heartbeat response. Heartbeat responses also carry the applied index
- *     (ADR 41). Members with different settings interoperate
+ *     (ADR 42). Members with different settings interoperate
  */
 public record RaftConfig(
         long id,

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps leadership away from a member whose log or apply loop is stalled or slow (ADR 41). Raft
+ * Keeps leadership away from a member whose log or apply loop is stalled or slow (ADR 42). Raft
  * does not, because heartbeats wait for neither.
  *
  * <p>A member is <i>stalled</i> if pending work has made no progress for one election timeout in

@@ -25,7 +25,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Tests stalled and slow members (ADR 41) under scripted faults. All times are simulated. {@code
+ * Tests stalled and slow members (ADR 42) under scripted faults. All times are simulated. {@code
  * -Dsimulator.stallSeeds=N} runs the seeds 1 to N.
  */
 class StallTest {
