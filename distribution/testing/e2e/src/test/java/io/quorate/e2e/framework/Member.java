@@ -50,11 +50,10 @@ public final class Member {
     private static final int FORK_NUMBER = Integer.getInteger("quorate.fork", 1);
 
     /**
-     * JVM options of Quorate's programs. Most run for seconds, too short for C2 and its profiling to
-     * pay off. {@code -Dmember.jvm=} runs them with the launcher's options only.
+     * JVM options of Quorate's programs. Most run for seconds, too short for C2 and its profiling
+     * to pay off. {@code -Dmember.jvm=} runs them with the launcher's options only.
      */
-    static final String JVM_OPTIONS =
-            System.getProperty("member.jvm", "-XX:TieredStopAtLevel=1");
+    static final String JVM_OPTIONS = System.getProperty("member.jvm", "-XX:TieredStopAtLevel=1");
 
     private static final int START_TIMEOUT_SECONDS = 120;
     private static final int STOP_TIMEOUT_SECONDS = 60;
