@@ -71,8 +71,9 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
             call.onNext(response(ServingStatus.SERVICE_UNKNOWN));
             return;
         }
-        var sentStatus = new AtomicReference<>(status());
-        call.onNext(response(sentStatus.get()));
+        ServingStatus initialStatus = status();
+        call.onNext(response(initialStatus));
+        var sentStatus = new AtomicReference<>(initialStatus);
         Runnable sendChange =
                 () -> {
                     ServingStatus status = status();
