@@ -228,7 +228,7 @@ public final class IdentityGate {
             String advice = replacementAdvice(memberId, config.name(), config.peerUrls());
             onFailure.accept(
                     new IllegalStateException(
-                            "member %x has run with another data directory, which member %x knows; %s. If the cluster was restored or created anew on purpose, stop member %x instead, and do the same with its data"
+                            "member %x has run with another data directory, which member %x knows; %s. If the cluster was restored or created anew on purpose, stop and replace member %x instead"
                                     .formatted(memberId, refusedBy, advice, refusedBy)));
         }
     }
