@@ -57,11 +57,13 @@ public record IdentityFile(Path memberDir) implements IdentityStore {
     }
 
     private static byte[] encode(ByteString identity) {
-        ByteBuffer out = ByteBuffer.allocate(identity.size() + OVERHEAD_BYTES).put(FORMAT);
+        ByteBuffer out = ByteBuffer.allocate(identity.size() + OVERHEAD_BYTES);
+        out.put(FORMAT);
         identity.copyTo(out);
         CRC32C crc = new CRC32C();
         crc.update(out.array(), 0, out.position());
-        return out.putInt((int) crc.getValue()).array();
+        out.putInt((int) crc.getValue());
+        return out.array();
     }
 
     private Path path() {
