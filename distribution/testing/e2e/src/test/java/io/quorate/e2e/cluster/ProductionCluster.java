@@ -19,7 +19,11 @@ import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.AuthenticateRequest;
+import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.MaintenanceGrpc;
+import io.quorate.api.proto.MemberAddRequest;
+import io.quorate.api.proto.MemberListRequest;
+import io.quorate.api.proto.MemberRemoveRequest;
 import io.quorate.api.proto.MoveLeaderRequest;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
@@ -39,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -46,7 +51,7 @@ import java.util.stream.Stream;
  * connect to one {@linkplain #follower follower} as the user {@code app}, who may read and write
  * all keys but is not root. Not thread-safe.
  */
-final class ProductionCluster implements AutoCloseable {
+public final class ProductionCluster implements AutoCloseable {
     private static final String USER = "app";
     private static final String PASSWORD = "secret";
 
@@ -58,16 +63,18 @@ final class ProductionCluster implements AutoCloseable {
     private final Member follower;
 
     /** Issues the certificates that a cluster needs; several clusters may share them. */
-    static Certificates issueCertificates(Path directory) throws Exception {
+    public static Certificates issueCertificates(Path directory) throws Exception {
         Certificates certificates = new Certificates(directory);
         // The client certificate's Common Name matches no user, so that only the token grants
         // permissions.
-        for (String name : List.of("member", "root", "client")) certificates.issueForJdk(name);
+        for (String name : List.of("member", "root", "client", USER)) {
+            certificates.issueForJdk(name);
+        }
         return certificates;
     }
 
     /** Returns the {@code --auth-token} flag for {@code simple} or {@code jwt} tokens. */
-    static String tokenFlag(String type, Certificates certificates) {
+    public static String tokenFlag(String type, Certificates certificates) {
         return type.equals("simple")
                 ? "--auth-token=simple"
                 : "--auth-token=jwt,sign-method=ES256,ttl=1h,pub-key=%s,priv-key=%s"
@@ -83,10 +90,22 @@ final class ProductionCluster implements AutoCloseable {
     ProductionCluster(
             Members members, Path executable, Certificates certificates, int size, String... flags)
             throws IOException {
+        this(members, executable, certificates, size, member -> member.addFlags(flags));
+    }
+
+    /** Starts the members, after passing each to {@code configure}, and enables auth. */
+    public ProductionCluster(
+            Members members,
+            Path executable,
+            Certificates certificates,
+            int size,
+            Consumer<Member> configure)
+            throws IOException {
         this.certificates = certificates;
         this.cluster = new Cluster(members, executable).withTls();
         for (int i = 1; i <= size; i++) {
-            Member member = cluster.withMember("m" + i, flags).member("m" + i).withProductionJit();
+            Member member = cluster.withMember("m" + i).member("m" + i).withProductionJit();
+            configure.accept(member);
             for (String prefix : List.of("--", "--peer-")) {
                 member.addFlags(
                         prefix + "cert-file=" + certificates.certificate("member"),
@@ -220,8 +239,33 @@ final class ProductionCluster implements AutoCloseable {
         activeMembers.remove(member);
     }
 
+    /** Returns the Raft term of a running member. */
+    public long term(Member member) {
+        return status(member).getRaftTerm();
+    }
+
+    /** Removes a stopped member from the cluster, and adds a new one with the same peer URL. */
+    public void replace(Member member) {
+        var stub = ClusterGrpc.newBlockingStub(rootChannels.get(cluster.anyMemberExcept(member)));
+        var list = MemberListRequest.newBuilder().setLinearizable(true).build();
+        var add = MemberAddRequest.newBuilder().addPeerURLs(member.peerUrl()).build();
+        cluster.await(() -> {
+            try {
+                for (var listed : stub.memberList(list).getMembersList()) {
+                    if (!listed.getPeerURLsList().contains(member.peerUrl())) continue;
+                    stub.memberRemove(
+                            MemberRemoveRequest.newBuilder().setID(listed.getID()).build());
+                }
+                return stub.memberAdd(add).hasMember();
+            } catch (StatusRuntimeException e) {
+                // Membership changes are rejected until the peers have been connected for a while.
+                return false;
+            }
+        });
+    }
+
     /** Waits until the active members agree that one of them is the leader. */
-    private Member awaitLeader() {
+    public Member awaitLeader() {
         List<Member> found = new ArrayList<>();
         cluster.await(() -> agreedLeader().map(found::add).orElse(false));
         return found.getFirst();
@@ -248,6 +292,8 @@ final class ProductionCluster implements AutoCloseable {
     }
 
     private MaintenanceGrpc.MaintenanceBlockingStub maintenanceStub(Member member) {
+        // The member may have been restarted.
+        rootChannels.get(member).resetConnectBackoff();
         return MaintenanceGrpc.newBlockingStub(rootChannels.get(member))
                 .withDeadlineAfter(30, TimeUnit.SECONDS);
     }

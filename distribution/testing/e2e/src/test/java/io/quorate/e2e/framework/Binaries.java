@@ -109,6 +109,11 @@ public final class Binaries {
         return installed("kubernetes.storage", "kubernetes-0.37.4/storage");
     }
 
+    /** Returns the Go clients of the differential fault test. */
+    public static Path faultWorkload() {
+        return installed("fault.workload", "workload-3.7.3/workload");
+    }
+
     private static Path installed(String property, String pathInCache) {
         String defaultPath = CACHE_DIRECTORY.resolve(pathInCache).toString();
         Path program = Path.of(System.getProperty(property, defaultPath));

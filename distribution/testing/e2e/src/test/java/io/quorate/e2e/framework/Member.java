@@ -70,6 +70,8 @@ public final class Member {
     private final Map<String, String> environment = new HashMap<>();
     private final int clientPort = freePort();
     private final int peerPort = freePort();
+    private int advertisedPeerPort = peerPort;
+    private List<String> launcher = List.of();
     private volatile Process process;
     private Thread outputThread;
     private final Map<CompletableFuture<String>, String> awaitedLogLines =
@@ -103,6 +105,18 @@ public final class Member {
     /** Keeps the launcher's JIT settings, for tests that put the member under sustained load. */
     public Member withProductionJit() {
         jvmOptions = "";
+        return this;
+    }
+
+    /** Advertises the port of a proxy to the peers. Call it before {@link #peerUrl} is used. */
+    public Member withAdvertisedPeerPort(int port) {
+        advertisedPeerPort = port;
+        return this;
+    }
+
+    /** Prepends a program, which must {@code exec} the server, to the command line. */
+    public Member withLauncher(String... command) {
+        launcher = List.of(command);
         return this;
     }
 
@@ -182,13 +196,13 @@ public final class Member {
     }
 
     private List<String> command() {
-        List<String> command = new ArrayList<>();
+        List<String> command = new ArrayList<>(launcher);
         command.add(executable.toString());
         command.addAll(List.of("--data-dir", dataDir().toString()));
         command.addAll(List.of("--listen-client-urls", url(clientPort)));
         command.addAll(List.of("--advertise-client-urls", url(clientPort)));
         command.addAll(List.of("--listen-peer-urls", url(peerPort)));
-        command.addAll(List.of("--initial-advertise-peer-urls", url(peerPort)));
+        command.addAll(List.of("--initial-advertise-peer-urls", peerUrl()));
         if (singleMember) {
             command.addAll(List.of("--name", "m1", "--initial-cluster", "m1=" + peerUrl()));
         }
@@ -326,7 +340,7 @@ public final class Member {
     }
 
     public String peerUrl() {
-        return url(peerPort);
+        return url(advertisedPeerPort);
     }
 
     private Path logFile() {

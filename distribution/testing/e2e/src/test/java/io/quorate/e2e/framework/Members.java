@@ -119,7 +119,8 @@ public final class Members implements AfterEachCallback, AfterAllCallback {
         }
     }
 
-    private static void deleteRecursively(Path directory) {
+    /** Deletes a directory and its contents. */
+    public static void deleteRecursively(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
         } catch (IOException e) {

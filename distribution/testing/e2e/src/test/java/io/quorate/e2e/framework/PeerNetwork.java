@@ -10,7 +10,6 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,13 +27,15 @@ import java.util.stream.Stream;
  *
  * <p>The source member of a connection is identified through Linux's {@code /proc}.
  */
-final class PeerNetwork implements AutoCloseable {
+public final class PeerNetwork implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 16;
 
     private record Link(String from, String to) {}
 
-    private final Map<String, LongSupplier> pidsByMember = new ConcurrentHashMap<>();
-    private final List<ServerSocket> serverSockets = new ArrayList<>();
+    private record Proxy(int port, int peerPort, LongSupplier pid) {}
+
+    private final Map<String, Proxy> proxies = new ConcurrentHashMap<>();
+    private final Map<String, ServerSocket> serverSockets = new ConcurrentHashMap<>();
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
     private final Map<Link, Throttle> throttles = new ConcurrentHashMap<>();
@@ -49,20 +50,36 @@ final class PeerNetwork implements AutoCloseable {
      *
      * @param pidSupplier supplies the member's current PID
      */
-    int addProxy(String name, int peerPort, LongSupplier pidSupplier) {
-        pidsByMember.put(name, pidSupplier);
+    public int addProxy(String name, int peerPort, LongSupplier pidSupplier) {
+        Proxy proxy = new Proxy(Member.freePort(), peerPort, pidSupplier);
+        proxies.put(name, proxy);
+        listen(name);
+        return proxy.port();
+    }
+
+    /** Accepts connections to a member, at first or after {@link #refuse}. */
+    public void listen(String name) {
+        Proxy proxy = proxies.get(name);
         try {
-            ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-            serverSockets.add(server);
-            Thread.ofVirtual().start(() -> acceptConnections(server, name, peerPort));
-            return server.getLocalPort();
+            var server = new ServerSocket(proxy.port(), 50, InetAddress.getLoopbackAddress());
+            serverSockets.put(name, server);
+            Thread.ofVirtual().start(() -> acceptConnections(server, name, proxy.peerPort()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Refuses new connections to a member, as its host does once the process has exited. */
+    public void refuse(String name) {
+        try {
+            serverSockets.remove(name).close();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Blocks traffic between two members in both directions until {@link #heal}. */
-    synchronized void partition(String first, String second) {
+    public synchronized void partition(String first, String second) {
         blockedLinks.add(new Link(first, second));
         blockedLinks.add(new Link(second, first));
     }
@@ -70,11 +87,12 @@ final class PeerNetwork implements AutoCloseable {
     /**
      * Sets {@code TCP_NODELAY} on later connections; otherwise a one-way stream waits for each ACK.
      */
-    void enableNoDelay() {
+    public void enableNoDelay() {
         noDelay = true;
     }
 
-    synchronized void heal() {
+    /** Ends all partitions. */
+    public synchronized void heal() {
         blockedLinks.clear();
         notifyAll();
     }
@@ -196,8 +214,8 @@ final class PeerNetwork implements AutoCloseable {
         Optional<String> inode =
                 findSocketInode(acceptedSocket.getPort(), acceptedSocket.getLocalPort());
         return inode.flatMap(socketInode ->
-                pidsByMember.entrySet().stream()
-                        .filter(entry -> ownsSocket(entry.getValue().getAsLong(), socketInode))
+                proxies.entrySet().stream()
+                        .filter(entry -> ownsSocket(entry.getValue().pid().getAsLong(), socketInode))
                         .map(Map.Entry::getKey)
                         .findFirst());
     }
@@ -243,13 +261,7 @@ final class PeerNetwork implements AutoCloseable {
     @Override
     public void close() {
         heal();
-        for (ServerSocket server : serverSockets) {
-            try {
-                server.close();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
+        serverSockets.keySet().forEach(this::refuse);
         sockets.forEach(this::close);
     }
 }
