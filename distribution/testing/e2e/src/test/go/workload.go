@@ -54,7 +54,7 @@ const (
 
 var (
 	endpoints    = flag.String("endpoints", "", "comma-separated client URLs")
-	certificates = flag.String("certificates", "", "directory with the certificates app and client, and their keys")
+	certificates = flag.String("certificates", "", "directory with the certificates root, app and client, and their keys")
 	ca           = flag.String("ca", "", "certificate of the certificate authority")
 	prefix       = flag.String("prefix", "", "unused key prefix")
 	bulkKeys     = flag.Int("keys", 0, "number of keys to create for the delete command")
@@ -82,7 +82,7 @@ func main() {
 	w := &workload{members: map[string]*clientv3.Client{}, writes: map[int64]string{}}
 	urls := strings.Split(*endpoints, ",")
 	for _, url := range urls {
-		w.members[url] = connect(url, false)
+		w.members[url] = connect(url, "root")
 	}
 	createBulkKeys(w.members[urls[0]])
 
@@ -90,7 +90,7 @@ func main() {
 	var checks []func()
 	for _, url := range urls {
 		for i := range clientsPerMember {
-			client := connect(url, i == 0)
+			client := connect(url, []string{"client", "app", "app", "app"}[i])
 			checks = append(checks, w.watch(client, registers), w.watch(client, idle))
 			if i == 1 {
 				checks = append(checks, w.watch(client, bulk))
@@ -125,12 +125,12 @@ func main() {
 	fmt.Println(strings.Join(w.observations, "\n"))
 }
 
-// connect authenticates by password, or by certificate as kube-apiserver does.
-func connect(url string, usePassword bool) *clientv3.Client {
+// connect authenticates by certificate, as kube-apiserver does, or by password if the certificate names no user.
+func connect(url, certificate string) *clientv3.Client {
 	config := clientv3.Config{Endpoints: []string{url}, Logger: zap.NewNop()}
-	name := *certificates + "/app"
-	if usePassword {
-		name, config.Username, config.Password = *certificates+"/client", "app", "secret"
+	name := *certificates + "/" + certificate
+	if certificate == "client" {
+		config.Username, config.Password = "app", "secret"
 	}
 	config.TLS = must(transport.TLSInfo{CertFile: name + ".pem", KeyFile: name + ".key", TrustedCAFile: *ca}.ClientConfig())
 	return retry(func(context.Context) (*clientv3.Client, error) { return clientv3.New(config) })
@@ -383,7 +383,7 @@ func deleteAndCompact(client *clientv3.Client) {
 func (w *workload) finish(urls []string) {
 	var client *clientv3.Client
 	for i, url := range urls {
-		client = connect(url, false)
+		client = connect(url, "root")
 		call := now()
 		response := retry(func(ctx context.Context) (*clientv3.GetResponse, error) {
 			return client.Get(ctx, *prefix+registers, clientv3.WithPrefix())

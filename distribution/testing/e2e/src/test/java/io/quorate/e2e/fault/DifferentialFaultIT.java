@@ -61,7 +61,7 @@ final class DifferentialFaultIT {
     }
 
     @ParameterizedTest(name = "{0} storage, {1} tokens")
-    @CsvSource({"file, simple", "xodus, jwt"})
+    @CsvSource({"xodus, jwt", "file, simple"})
     @Tag("nightly")
     void noFaultIsWorseThanWithEtcd(String storage, String tokenType) throws Exception {
         compare(storage, tokenType, Integer.getInteger("faults.rounds", 1), Fault.values());

@@ -35,8 +35,8 @@ final class FaultOutcome {
     /** The longest election timeout. Elections are randomized, and a split vote costs another. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The number of requests that the workload sends per second. */
-    private static final int REQUEST_RATE = 50;
+    /** The requests that a member gets in a second. Timing decides how many fail when it exits. */
+    private static final int REQUESTS_IN_FLIGHT = 17;
 
     private final Optional<Duration> recovery;
     private final long terms;
@@ -135,8 +135,7 @@ final class FaultOutcome {
         List<String> measures = new ArrayList<>();
         if (endedWatches.size() > etcd.endedWatches.size()) measures.add("ended watches");
         if (lostLeases.size() > etcd.lostLeases.size()) measures.add("lost leases");
-        // Only requests in flight at a member fail, and the timing of a kill decides how many.
-        if (failedRequests.size() > etcd.failedRequests.size() * 3 / 2 + REQUEST_RATE / 10) {
+        if (failedRequests.size() > etcd.failedRequests.size() * 3 / 2 + REQUESTS_IN_FLIGHT) {
             measures.add("failed requests");
         }
         // Clients treat UNAVAILABLE as transient, so no other code is better.

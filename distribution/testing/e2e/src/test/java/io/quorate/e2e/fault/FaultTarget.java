@@ -118,6 +118,7 @@ final class FaultTarget implements AutoCloseable {
                     if (line.equals("recovered")) probed.complete(null);
                     else observations.add(line);
                 });
+        probed.completeExceptionally(new IOException("the clients exited: " + observations));
     }
 
     /** Injects the fault, which lasts until {@link #heal}. */
