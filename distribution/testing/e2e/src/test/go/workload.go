@@ -91,7 +91,9 @@ func main() {
 	for _, url := range urls {
 		for i := range clientsPerMember {
 			client := connect(url, []string{"client", "app", "app", "app"}[i])
-			checks = append(checks, w.watch(client, registers), w.watch(client, idle))
+			for _, keys := range []string{registers, idle, idle, idle} {
+				checks = append(checks, w.watch(client, keys))
+			}
 			if i == 1 {
 				checks = append(checks, w.watch(client, bulk))
 			}
@@ -252,7 +254,7 @@ func (w *workload) watch(client *clientv3.Client, keys string) (check func()) {
 				}
 			}
 		}
-		w.report("ended", fmt.Sprint(strings.TrimSuffix(keys, "/"), ": ", cause))
+		w.report("ended", cause)
 	})
 	return func() {
 		if keys == bulk && complete && deletes != *bulkKeys {

@@ -1,5 +1,7 @@
 package io.quorate.e2e.fault;
 
+import static java.util.Collections.frequency;
+
 import io.quorate.engine.checker.LinearizabilityChecker;
 import io.quorate.engine.checker.Operation;
 import io.quorate.engine.checker.RegisterModel;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -133,7 +136,12 @@ final class FaultOutcome {
     /** Returns the measures in which this outcome is worse than etcd's under the same fault. */
     List<String> worseThan(FaultOutcome etcd, Fault fault) {
         List<String> measures = new ArrayList<>();
-        if (endedWatches.size() > etcd.endedWatches.size()) measures.add("ended watches");
+        // By cause, because watches that end with etcd for one reason must not hide another.
+        for (String cause : new TreeSet<>(endedWatches)) {
+            if (frequency(endedWatches, cause) > frequency(etcd.endedWatches, cause)) {
+                measures.add("watches ended by " + cause);
+            }
+        }
         if (lostLeases.size() > etcd.lostLeases.size()) measures.add("lost leases");
         if (failedRequests.size() > etcd.failedRequests.size() * 3 / 2 + REQUESTS_IN_FLIGHT) {
             measures.add("failed requests");
