@@ -156,7 +156,10 @@ final class FaultTarget implements AutoCloseable {
             }
             case DELETE_AND_COMPACT -> send("delete");
         }
-        send("probe " + endpoints(fault.target == Fault.Target.ALL ? members : others(victim), " "));
+        send(
+                "probe "
+                        + endpoints(
+                                fault.target == Fault.Target.ALL ? members : others(victim), " "));
         recovered =
                 CompletableFuture.allOf(probed, victimReacted)
                         .thenApply(done -> Duration.ofNanos(System.nanoTime() - start));

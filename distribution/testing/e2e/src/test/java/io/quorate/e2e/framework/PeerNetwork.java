@@ -215,7 +215,8 @@ public final class PeerNetwork implements AutoCloseable {
                 findSocketInode(acceptedSocket.getPort(), acceptedSocket.getLocalPort());
         return inode.flatMap(socketInode ->
                 proxies.entrySet().stream()
-                        .filter(entry -> ownsSocket(entry.getValue().pid().getAsLong(), socketInode))
+                        .filter(entry ->
+                                ownsSocket(entry.getValue().pid().getAsLong(), socketInode))
                         .map(Map.Entry::getKey)
                         .findFirst());
     }
