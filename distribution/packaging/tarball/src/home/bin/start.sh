@@ -18,6 +18,8 @@
 
 # Maps the cache at its recorded address. Relocation would make the JVM read and copy all of it (ADR 27).
 jvm="-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 $jvm -XX:-UsePerfData -Xlog:disable -Xlog:all=error:stderr"
+# By default, an exiting JVM waits 300 ms for threads in system calls, with its sockets open but not served.
+jvm="-XX:UserThreadWaitAttemptsAtExit=0 $jvm"
 jdk=${JAVA_HOME-}
 [ ! -e "$home/runtime/pinned" ] || jdk=
 user_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quorate$home

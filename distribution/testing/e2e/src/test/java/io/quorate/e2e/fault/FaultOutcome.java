@@ -38,8 +38,8 @@ final class FaultOutcome {
     /** The longest election timeout. Elections are randomized, and a split vote costs another. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The requests that a member gets in a second. Timing decides how many fail when it exits. */
-    private static final int REQUESTS_IN_FLIGHT = 17;
+    /** The requests that a member gets in 300 ms. Timing decides how many fail when it exits. */
+    private static final int REQUESTS_IN_FLIGHT = 5;
 
     private final Optional<Duration> recovery;
     private final long terms;
