@@ -161,6 +161,9 @@ final class ElectionTickAdvanceTest {
                                     this::schedule,
                                     () -> 0,
                                     Workers.threads()));
+            // A member does not campaign before it has applied the initial configuration.
+            TestCluster.until(
+                    () -> TestMember.await(node.raftStatus()).applied() == initialCluster.size());
         }
 
         private Ticker.Handle schedule(Duration period, Runnable tick) {
