@@ -640,9 +640,14 @@ final class PeerManager implements PeerSender, AutoCloseable {
             } else {
                 warnOnce(memberId, explanation);
             }
-            if (reason == RejectionReason.REMOVED && !state.isRemovedMember(memberId)) {
-                onRemoved.run();
-            }
+            if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId)) onRemoved.run();
+        }
+
+        /** A restored member must not yield to a stranger from the cluster that it replaces. */
+        private boolean mayReportRemoval(long peerId) {
+            return identityGate.startedEmpty()
+                    ? !state.isRemovedMember(peerId)
+                    : state.members().stream().anyMatch(member -> member.id() == peerId);
         }
     }
 }

@@ -20,6 +20,7 @@ import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.model.Member;
+import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.transport.Peer;
@@ -29,6 +30,8 @@ import io.quorate.spi.transport.Transport;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,6 +43,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 
 @Timeout(60)
@@ -63,7 +67,7 @@ final class PeerManagerTest {
                             () -> {},
                             failure -> {},
                             new ProtocolNegotiator(1, 2, 10, state),
-                            identityGate(state),
+                            identityGate(state, false),
                             new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                             new NodeMetrics(new MetricRegistry()).snapshots,
                             () -> 0,
@@ -108,7 +112,7 @@ final class PeerManagerTest {
                                 () -> {},
                                 failure -> {},
                                 new ProtocolNegotiator(1, 2, 10, state),
-                                identityGate(state),
+                                identityGate(state, false),
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
@@ -128,7 +132,7 @@ final class PeerManagerTest {
             assertEquals(1, events.size());
 
             // The sender knows this member by another data directory.
-            ByteString other = identityGate(state).identity();
+            ByteString other = identityGate(state, false).identity();
             handler.onMessage(2, withIdentity(heartbeat, other));
             byte[] header = withIdentity(encode(MessageType.SNAP), other);
             IOException refusal =
@@ -140,6 +144,36 @@ final class PeerManagerTest {
             assertEquals(
                     "the snapshot is from a cluster with another identity", refusal.getMessage());
             assertEquals(1, events.size());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void strangerCanReportTheRemovalOfAnEmptyMemberOnly(boolean restored) {
+        List<PeerHandler> handlers = new ArrayList<>();
+        var removed = new AtomicBoolean();
+        try (StateMachine state =
+                        StateMachine.open(
+                                new MemoryStorageProvider().openState(TestStorage.env(null)));
+                PeerManager _ =
+                        new PeerManager(
+                                new LogIdentity(7, 1),
+                                List.of("http://member:1"),
+                                state,
+                                event -> {},
+                                () -> removed.set(true),
+                                failure -> {},
+                                new ProtocolNegotiator(1, 2, 10, state),
+                                identityGate(state, restored),
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                new NodeMetrics(new MetricRegistry()).snapshots,
+                                () -> 0,
+                                (clusterId, self, handler) -> {
+                                    handlers.add(handler);
+                                    return new RecordingTransport();
+                                })) {
+            handlers.getFirst().onRejected(2, RejectionReason.REMOVED, "removed");
+            assertEquals(!restored, removed.get());
         }
     }
 
@@ -160,7 +194,7 @@ final class PeerManagerTest {
                                 () -> {},
                                 failure -> {},
                                 new ProtocolNegotiator(1, 2, 10, state),
-                                identityGate(state),
+                                identityGate(state, false),
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
                                 () -> 0,
@@ -183,9 +217,10 @@ final class PeerManagerTest {
     }
 
     /** Returns the gate of member 1 on a new data directory. */
-    private static IdentityGate identityGate(StateMachine state) {
+    private static IdentityGate identityGate(StateMachine state, boolean restored) {
         try (RaftLog log = TestCluster.openLog(new MemoryStorageProvider(), null)) {
             log.initialize(new LogIdentity(7, 1));
+            if (restored) log.append(List.of(), new HardState(1, 0, 0)).join();
             return new IdentityGate(
                     TestMember.CONFIG,
                     ClusterSettings.STANDALONE,

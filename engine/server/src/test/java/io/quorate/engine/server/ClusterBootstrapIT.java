@@ -153,6 +153,25 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         assertEquals("acknowledged", get(addAsAdvised(List.of(survivor), message), "key"));
     }
 
+    /** As with kubeadm, the first member's flags name no peer that it could ask. */
+    @ParameterizedTest
+    @ValueSource(strings = {"tcp", "rafthttp"})
+    void emptyFounderStopsAlsoIfItsClusterHasReplacedIt(String transportName) throws Exception {
+        transport = transportName;
+        EtcdServer founder = bootstrap("a").getFirst();
+        ServerConfig emptyFounder = config("a", "empty-a", false, Cluster.DEFAULT);
+        String joinerUrl = reservePeerUrl("b").toString();
+        retryChange(() -> addMember(founder, joinerUrl));
+        EtcdServer joiner = start(config("b", "b", true, Cluster.DEFAULT));
+        joiner.ready().get(60, TimeUnit.SECONDS);
+        retryChange(() -> removeMember(joiner, founder.node().memberId()));
+        founder.terminated().get(60, TimeUnit.SECONDS);
+        retryChange(() -> addMember(joiner, peerUrlsByName.get("a").toString()));
+
+        start(emptyFounder).terminated().get(60, TimeUnit.SECONDS);
+        assertFalse(joiner.terminated().isDone());
+    }
+
     /** Adds and starts a member with the name and the URL that an error message gives. */
     private EtcdServer addAsAdvised(List<EtcdServer> servers, String message) throws Exception {
         retryChange(

@@ -168,10 +168,11 @@ final class InboundHttpConnection {
      */
     private long validateSender(HttpMessageHead request) throws IOException {
         PeerHeaders.requireSameClusterAndMajorVersion(context, request);
-        PeerHeaders.requireAddressedToThisMember(context, request);
         Peer sender = PeerHeaders.parseSender(request);
         Optional<RejectionReason> rejection = context.handler().admit(sender);
         if (rejection.isEmpty()) {
+            // Only now, so that the member learns of a cluster that has replaced it.
+            PeerHeaders.requireAddressedToThisMember(context, request);
             onRole.accept(Role.PEER);
             return sender.memberId();
         }

@@ -115,6 +115,11 @@ public final class IdentityGate {
         return identity.encoded();
     }
 
+    /** Returns whether the directory was empty when it got its ID, unlike a restored one. */
+    public boolean startedEmpty() {
+        return ownDirectory.origin() != Origin.IMPORTED;
+    }
+
     /**
      * Tests whether a peer's identity contradicts this member's, and changes nothing.
      *
@@ -155,8 +160,7 @@ public final class IdentityGate {
     /** Returns whether another directory of this member takes precedence over its own. */
     private boolean mustYieldTo(DirectoryId other) {
         if (startedWithoutEntries && state.applied().term() <= INITIAL_TERM) return true;
-        return ownDirectory.origin() != Origin.IMPORTED
-                && ownDirectory.createdMillis() > other.createdMillis();
+        return startedEmpty() && ownDirectory.createdMillis() > other.createdMillis();
     }
 
     private ClusterIdentity prune(ClusterIdentity candidate) {

@@ -236,15 +236,6 @@ final class InboundConnection implements AutoCloseable {
                                     env.self().memberId(),
                                     env.clusterId()));
         }
-        if (handshake.to() != env.self().memberId()) {
-            return rejectionOf(
-                    RejectionReason.MEMBER_ID_MISMATCH,
-                    "member %x expects member %x at this address, but found member %x; check the peer URLs of both in the member list"
-                            .formatted(
-                                    handshake.from().memberId(),
-                                    handshake.to(),
-                                    env.self().memberId()));
-        }
         if (!majorVersion(handshake.version()).equals(majorVersion(env.version()))) {
             return rejectionOf(
                     RejectionReason.INCOMPATIBLE_VERSION,
@@ -255,15 +246,28 @@ final class InboundConnection implements AutoCloseable {
                                     env.version(),
                                     env.self().memberId()));
         }
-        return handler.admit(handshake.from())
-                .map(reason ->
-                        new PeerRejectedException(
-                                reason,
-                                "member %x rejected member %x: %s"
-                                        .formatted(
-                                                env.self().memberId(),
-                                                handshake.from().memberId(),
-                                                reason)));
+        // Before the receiver is checked, so that the member learns of a cluster that has replaced
+        // it.
+        Optional<RejectionReason> rejection = handler.admit(handshake.from());
+        if (rejection.isPresent()) {
+            return rejectionOf(
+                    rejection.get(),
+                    "member %x rejected member %x: %s"
+                            .formatted(
+                                    env.self().memberId(),
+                                    handshake.from().memberId(),
+                                    rejection.get()));
+        }
+        if (handshake.to() != env.self().memberId()) {
+            return rejectionOf(
+                    RejectionReason.MEMBER_ID_MISMATCH,
+                    "member %x expects member %x at this address, but found member %x; check the peer URLs of both in the member list"
+                            .formatted(
+                                    handshake.from().memberId(),
+                                    handshake.to(),
+                                    env.self().memberId()));
+        }
+        return Optional.empty();
     }
 
     private static Optional<PeerRejectedException> rejectionOf(
