@@ -282,9 +282,14 @@ public final class Member {
         }
     }
 
-    /** Sends SIGSTOP. The kernel continues to accept connections for the process. */
+    /**
+     * Sends SIGSTOP, and waits until every thread has stopped, which takes a while on a busy
+     * machine. The kernel continues to accept connections for the process.
+     */
     public void pause() {
         signal("STOP");
+        String script = "while grep -qs '^State:.[RS]' /proc/%d/task/*/status; do :; done";
+        Exec.run(List.of("sh", "-c", script.formatted(pid())), Map.of(), "");
     }
 
     /** Sends SIGCONT. */

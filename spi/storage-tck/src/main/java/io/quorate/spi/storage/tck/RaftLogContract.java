@@ -433,13 +433,17 @@ public abstract class RaftLogContract {
     void diskUseStaysBoundedWhileAppendingAndCompacting() {
         for (int round = 0; round < 20; round++) appendAndCompact();
         long maxDiskBytes = 3 * log.sizeOnDisk() + (1 << 20);
-        for (int round = 0; round < 40; round++) appendAndCompact();
-        // Background cleanup may lag, but must catch up eventually.
-        int extraRounds = 0;
-        while (log.sizeOnDisk() > maxDiskBytes && extraRounds++ < 1000) appendAndCompact();
-        assertTrue(
-                log.sizeOnDisk() <= maxDiskBytes,
-                log.sizeOnDisk() + " bytes on disk exceed the bound of " + maxDiskBytes);
+        // Background cleanup may lag. So may preallocation, in which case the first size was too
+        // small, and the size must stop growing instead.
+        for (int period = 0; ; period++) {
+            long previousBytes = log.sizeOnDisk();
+            for (int round = 0; round < 40; round++) appendAndCompact();
+            long diskBytes = log.sizeOnDisk();
+            if (diskBytes <= Math.max(maxDiskBytes, previousBytes)) return;
+            assertTrue(
+                    period < 25,
+                    diskBytes + " bytes on disk exceed the bound of " + maxDiskBytes + " and grow");
+        }
     }
 
     private void appendAndCompact() {
