@@ -361,6 +361,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
         return connectedSince(memberId).isPresent();
     }
 
+    @Override
+    public boolean awaitsFormerPeers() {
+        return identityGate.awaitsFormerPeers();
+    }
+
     AppendStatistics appendStatistics() {
         return appendStatistics;
     }
@@ -404,6 +409,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
             synchronized (PeerManager.this) {
                 if (!registeredPeers.containsKey(from.memberId())) {
+                    identityGate.extendWait();
                     makeRoomForUnknownPeer();
                     putPeer(from);
                 }

@@ -128,7 +128,14 @@ final class ShutdownCoordinator {
                         memberIdHex,
                         "error",
                         "the member has been permanently removed from the cluster"));
-        LOG.log(WARNING, "data-dir used by this member must be removed");
+        LOG.log(
+                WARNING,
+                "data-dir used by this member must be removed",
+                LogFields.of(
+                        "hint",
+                        "to rejoin, run \"etcdctl member remove\" for any member that has this"
+                                + " member's peer URL, then \"etcdctl member add\", and start this"
+                                + " member with an empty data directory and the printed settings"));
         ticksUntilRemovalNotice.set(Math.max(1, REMOVAL_DELAY.dividedBy(tickInterval)));
     }
 

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.time.InstantSource;
@@ -27,8 +29,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Tests the initial election tick advance, with manual clocks and the minimum election timeout on
- * every member.
+ * Tests when a member first campaigns, with manual clocks and the minimum election timeout on every
+ * member.
  */
 @Tag("RA-06")
 @Timeout(120)
@@ -38,6 +40,13 @@ final class ElectionTickAdvanceTest {
 
     private final TestNetwork network = new TestNetwork(System::nanoTime);
     private final Map<String, ManualMember> members = new TreeMap<>();
+    private final Map<String, List<String>> initialCluster = new TreeMap<>();
+
+    ElectionTickAdvanceTest() {
+        for (String peer : List.of("a", "b", "c")) {
+            initialCluster.put(peer, List.of("http://" + peer + ":2380"));
+        }
+    }
 
     @AfterEach
     void closeAll() {
@@ -56,6 +65,24 @@ final class ElectionTickAdvanceTest {
         a.tick();
         a.awaitLeadership();
         assertFalse(a.isPolling());
+    }
+
+    @Test
+    void founderWaitsTwoSecondsForFormerPeers() {
+        initialCluster.keySet().retainAll(List.of("a"));
+        ManualMember a = start("a", true);
+        a.tick(19);
+        assertEquals(RaftRole.FOLLOWER, a.role());
+        a.tick(2);
+        a.awaitLeadership();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"http://localhost:2380", "http://127.0.0.2:1", "http://[::1]:2380"})
+    void founderOnPlaintextLoopbackCampaignsWithoutATick(String peerUrl) {
+        initialCluster.clear();
+        initialCluster.put("a", List.of(peerUrl));
+        start("a", true).awaitLeadership();
     }
 
     @Test
@@ -133,10 +160,6 @@ final class ElectionTickAdvanceTest {
         private final Node node;
 
         private ManualMember(String name, boolean tickAdvanceEnabled) {
-            Map<String, List<String>> initialCluster = new TreeMap<>();
-            for (String peer : List.of("a", "b", "c")) {
-                initialCluster.put(peer, List.of("http://" + peer + ":2380"));
-            }
             var storage = TestCluster.memoryProvider();
             node =
                     Node.start(
@@ -163,7 +186,7 @@ final class ElectionTickAdvanceTest {
                                     Workers.threads()));
             // A member does not campaign before it has applied the initial configuration.
             TestCluster.until(
-                    () -> TestMember.await(node.raftStatus()).applied() == initialCluster.size());
+                    () -> TestMember.await(node.raftStatus()).applied() >= initialCluster.size());
         }
 
         private Ticker.Handle schedule(Duration period, Runnable tick) {

@@ -95,6 +95,11 @@ final class ClusterIdentity {
         return directories.get(memberId);
     }
 
+    /** Returns whether the ID of any listed member matches. */
+    boolean listsAny(LongPredicate memberIds) {
+        return directories.keySet().stream().anyMatch(memberIds::test);
+    }
+
     /** Returns the IDs of the members for which the other identity lists another directory. */
     List<Long> conflictsWith(ClusterIdentity other) {
         return directories.entrySet().stream()

@@ -18,12 +18,15 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Keeps a member that has lost its data directory from being taken for its former self (ADR 41).
@@ -45,6 +48,10 @@ import java.util.function.Consumer;
  * its directory started empty, and after the one that the peer knows yes
  * otherwise                                                          no
  * </pre>
+ *
+ * <p>A <em>founder</em>, which is the only member of its initial cluster, knows no peer that it
+ * could ask. It {@linkplain #awaitsFormerPeers waits} for the peers of a lost directory to
+ * reconnect before it elects itself.
  */
 public final class IdentityGate {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -54,6 +61,13 @@ public final class IdentityGate {
 
     /** The type of a refusal. Raft never sends it, and its context names the refused directory. */
     private static final MessageType REFUSAL = MessageType.UNREACHABLE;
+
+    /** Twice the transports' default maximum reconnect delay. */
+    private static final Duration FOUNDER_WAIT = Duration.ofSeconds(2);
+
+    /** The peer URLs of a member for development and tests, which starts without that wait. */
+    private static final Pattern LOCAL_PLAINTEXT_URL =
+            Pattern.compile("unix:.*|http://(localhost|127(\\.\\d+){3}|\\[::1]):\\d+");
 
     private final long memberId;
     private final NodeConfig config;
@@ -67,6 +81,9 @@ public final class IdentityGate {
 
     /** Serializes changes of the identity. Messages that change nothing do not wait for it. */
     private final ReentrantLock lock = new ReentrantLock();
+
+    /** The remaining ticks of a founder's wait. */
+    private final AtomicLong waitTicks = new AtomicLong();
 
     private volatile ClusterIdentity identity;
     private volatile boolean unsaved;
@@ -108,6 +125,26 @@ public final class IdentityGate {
         }
         this.ownDirectory = directory;
         this.identity = stored;
+        if (directory.origin() == Origin.BOOTSTRAPPED
+                && !config.peerUrls().stream().allMatch(LOCAL_PLAINTEXT_URL.asMatchPredicate())) {
+            waitTicks.set(FOUNDER_WAIT.dividedBy(config.tick()));
+        }
+    }
+
+    /**
+     * Returns whether this member must not campaign yet. That holds briefly after the start of a
+     * founder that has never been the leader, or whose directory has been in dispute.
+     */
+    public boolean awaitsFormerPeers() {
+        return waitTicks.get() > 0
+                && state.members().size() == 1
+                && (startedWithoutEntries
+                        || identity.listsAny(id -> id != memberId && !state.isRemovedMember(id)));
+    }
+
+    /** Restarts the wait, if it is in progress, because an unknown peer has connected. */
+    public void extendWait() {
+        if (awaitsFormerPeers()) waitTicks.set(FOUNDER_WAIT.dividedBy(config.tick()));
     }
 
     /** Returns the encoded identity, for an outgoing message or request. */
@@ -146,11 +183,12 @@ public final class IdentityGate {
         DirectoryId sender = peer.directoryOf(from);
         if (conflicts.isEmpty() || sender == null) return conflicts;
         refusals.put(from, sender);
+        if (!conflicts.contains(memberId) || conflicts.contains(from)) return conflicts;
+        // A founder remembers the peer, in order to wait for it after a restart.
+        if (state.members().size() == 1) merge(ClusterIdentity.of(from, sender));
         Message message = envelope.message();
         if (message.type() == REFUSAL
                 && Arrays.equals(message.context(), context(ownDirectory))
-                && conflicts.contains(memberId)
-                && !conflicts.contains(from)
                 && mustYieldTo(requireNonNull(peer.directoryOf(memberId)))) {
             refusedBy = from;
         }
@@ -213,6 +251,7 @@ public final class IdentityGate {
      * @param onFailure stops the member if its directory is the wrong one
      */
     public void tick(Consumer<Envelope> sender, Consumer<Throwable> onFailure) {
+        waitTicks.updateAndGet(ticks -> Math.max(0, ticks - 1));
         for (long to : refusals.keySet()) {
             byte[] context = context(requireNonNull(refusals.remove(to)));
             var refusal =

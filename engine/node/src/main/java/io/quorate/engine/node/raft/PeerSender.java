@@ -38,6 +38,11 @@ public interface PeerSender {
     /** Tests whether the transport can deliver messages to a member now. */
     boolean isConnected(long memberId);
 
+    /** Tests whether this member must delay its first campaign until peers can have connected. */
+    default boolean awaitsFormerPeers() {
+        return false;
+    }
+
     /**
      * Sends a snapshot. A {@link RaftEvent.SnapshotSent} is posted on success and on failure.
      *

@@ -406,7 +406,8 @@ public final class RaftLoop implements EventLoop {
 
     private void handleTick() {
         tickPosted.set(false);
-        raft.tick();
+        if (!peers.awaitsFormerPeers()) raft.tick();
+        campaignIfSoleVoter();
         long now = nanoTime.getAsLong();
         proposals.expire(now, callbacks::timeoutError);
         proposals.expireTermsBefore(applied.term());
@@ -434,7 +435,7 @@ public final class RaftLoop implements EventLoop {
      * measures the time since that leader's last message.
      */
     private void handleAdvanceTicks(int ticks) {
-        for (int i = 0; i < ticks && view.leader == 0; i++) {
+        for (int i = 0; i < ticks && view.leader == 0 && !peers.awaitsFormerPeers(); i++) {
             raft.tick();
         }
     }
@@ -486,7 +487,10 @@ public final class RaftLoop implements EventLoop {
      */
     private void campaignIfSoleVoter() {
         boolean soleVoter = view.conf.voters().equals(List.of(memberId));
-        if (mayCampaign && soleVoter && applied.index() >= initialCommit) {
+        if (mayCampaign
+                && soleVoter
+                && applied.index() >= initialCommit
+                && !peers.awaitsFormerPeers()) {
             mayCampaign = false;
             raft.campaign();
         }

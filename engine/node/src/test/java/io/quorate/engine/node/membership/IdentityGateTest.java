@@ -37,6 +37,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
@@ -127,6 +128,28 @@ final class IdentityGateTest {
         a.applyRemoval(4);
         assertTrue(b.send(a));
         assertTrue(a.send(b));
+    }
+
+    @Test
+    void founderWaitsAtItsFirstStartAndAfterADispute() {
+        var newA = new Directory(1, Origin.BOOTSTRAPPED);
+        newA.applyAddition(1);
+        assertTrue(newA.gate.awaitsFormerPeers());
+        newA.appendAndRestart();
+        assertFalse(newA.gate.awaitsFormerPeers(), "an ordinary restart does not wait");
+
+        assertFalse(c.send(newA));
+        newA.restart();
+        exitsAmong(19, newA);
+        newA.gate.extendWait();
+        exitsAmong(19, newA);
+        assertTrue(newA.gate.awaitsFormerPeers());
+        exitsAmong(1, newA);
+        newA.gate.extendWait();
+        assertFalse(newA.gate.awaitsFormerPeers());
+
+        assertFalse(c.send(newA));
+        assertEquals(List.of(newA), exitsAmong(c, newA));
     }
 
     @Test
@@ -227,7 +250,8 @@ final class IdentityGateTest {
             var clock = InstantSource.fixed(Instant.ofEpochMilli(millis++));
             var runtime =
                     new NodeRuntime(() -> 0, clock, Ticker.system(), random, Workers.threads());
-            gate = new IdentityGate(TestMember.CONFIG, settings, log, state, runtime);
+            var config = TestMember.memberConfig("m", Map.of("m", List.of("http://m:2380")), "t");
+            gate = new IdentityGate(config, settings, log, state, runtime);
         }
 
         void appendAndRestart() {
@@ -240,11 +264,14 @@ final class IdentityGateTest {
             log.append(List.of(entry), new HardState(term, 0, 0)).join();
         }
 
+        void applyAddition(long memberId) {
+            List<String> urls = List.of("http://member:" + memberId);
+            apply(new Command.MemberAdd(new Member(memberId, "", urls, List.of(), false)));
+        }
+
         void applyRemoval(long memberId) {
-            for (long added : new long[] {id, memberId}) {
-                List<String> urls = List.of("http://member:" + added);
-                apply(new Command.MemberAdd(new Member(added, "", urls, List.of(), false)));
-            }
+            applyAddition(id);
+            applyAddition(memberId);
             apply(new Command.MemberRemove(memberId));
             assertTrue(state.isRemovedMember(memberId));
         }
