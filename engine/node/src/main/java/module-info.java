@@ -32,6 +32,7 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node.protocol;
     exports io.quorate.engine.node.raft;
     exports io.quorate.engine.node.runtime;
+    exports io.quorate.engine.node.settings;
     exports io.quorate.engine.node.snapshot;
     exports io.quorate.engine.node.storage;
 }

@@ -25,10 +25,6 @@ module io.quorate.engine.server {
     requires io.quorate.engine.service.http;
     requires transitive io.quorate.spi.backup;
     requires transitive io.quorate.spi.discovery;
-    requires dagger;
-    requires jakarta.inject;
-    // For the @Generated annotation on the classes that Dagger generates.
-    requires static java.compiler;
     // For SelfSignedCertificates.
     requires org.bouncycastle.pkix;
 

@@ -1,17 +1,20 @@
 package io.quorate.embedded.internal;
 
-import io.quorate.api.common.MemberUrl;
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Future;
 
 /**
@@ -30,20 +33,10 @@ public final class ServerMember implements RunningMember {
             String clientUrl,
             String initialCluster,
             String token) {
-        List<MemberUrl> peerUrls = MemberUrl.parseList(peerUrl);
-        List<MemberUrl> clientUrls = MemberUrl.parseList(clientUrl);
+        
         this.server =
                 EtcdServer.start(
-                        new ServerConfig(
-                                name,
-                                dataDir,
-                                Optional.empty(),
-                                new Addresses(
-                                        peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
-                                new Bootstrap(initialCluster, false, token),
-                                Raft.DEFAULT,
-                                Limits.DEFAULT,
-                                Storage.of(storage)));
+                        ServerConfig.DEFAULT.with(NAME, name).with(DATA_DIR, dataDir).with(LISTEN_PEER_URLS, peerUrl).with(INITIAL_ADVERTISE_PEER_URLS, peerUrl).with(LISTEN_CLIENT_URLS, clientUrl).with(ADVERTISE_CLIENT_URLS, clientUrl).with(INITIAL_CLUSTER, initialCluster).with(INITIAL_CLUSTER_TOKEN, token).with(STORAGE_LOG, storage).with(STORAGE_STATE, storage));
     }
 
     @Override

@@ -1,13 +1,25 @@
 package io.quorate.etcd;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.node.settings.MemberSettings.CONFIG_FILE;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.VERSION;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.CipherWarmup;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.SystemdNotify;
 import io.quorate.cli.terminal.Terminal;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.StartException;
 import io.quorate.engine.server.config.ServerConfig;
@@ -21,9 +33,6 @@ import io.quorate.etcd.config.ServerConfigFactory;
 import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.flags.CommandLine.Arguments;
 import io.quorate.etcd.flags.HelpText;
-import io.quorate.etcd.flags.ParsedFlags;
-import io.quorate.etcd.flags.ServerFlag;
-import io.quorate.etcd.flags.ServerFlags;
 import io.quorate.etcd.logging.Log;
 import io.quorate.plugins.PluginsCommand;
 import io.quorate.proxy.ProxyCommand;
@@ -52,14 +61,14 @@ public final class Launcher {
      */
     private static final List<String> DISCOVERY_START_COMMAND = List.of("discovery", "start");
 
-    private static final Map<String, String> DISCOVERY_FLAG_DEFAULTS =
+    private static final Map<Setting<?>, String> DISCOVERY_FLAG_DEFAULTS =
             Map.of(
-                    "name", "discovery",
-                    "enable-console", "false",
-                    "discovery-service-path", "/",
-                    "listen-client-urls", "http://0.0.0.0:8087",
-                    "listen-peer-urls", "http://localhost:8088",
-                    "initial-advertise-peer-urls", "http://localhost:8088");
+                    NAME, "discovery",
+                    ENABLE_CONSOLE, "false",
+                    DISCOVERY_SERVICE_PATH, "/",
+                    LISTEN_CLIENT_URLS, "http://0.0.0.0:8087",
+                    LISTEN_PEER_URLS, "http://localhost:8088",
+                    INITIAL_ADVERTISE_PEER_URLS, "http://localhost:8088");
 
     private final Map<String, String> environment;
     private final Optional<Path> home;
@@ -114,13 +123,12 @@ public final class Launcher {
     /**
      * Runs a member.
      *
-     * @param defaults flag defaults that override those of {@link ServerFlags}
+     * @param defaults flag defaults that override those of {@link SettingCatalog}
      */
-    private int runMember(List<String> arguments, Map<String, String> defaults) {
+    private int runMember(List<String> arguments, Map<Setting<?>, String> defaults) {
         Arguments parsedArguments;
         try {
-            parsedArguments = CommandLine.parse(arguments);
-            parsedArguments.values().overrideDefaults(defaults);
+            parsedArguments = CommandLine.parse(arguments).withDefaults(defaults);
         } catch (UsageException e) {
             err.println(Redaction.maskUrlCredentials(e.getMessage()));
             err.println(HelpText.USAGE);
@@ -132,7 +140,7 @@ public final class Launcher {
                 return HelpText.formatFlags(distribution);
             });
         }
-        if (parsedArguments.positional().isEmpty() && parsedArguments.values().bool("version")) {
+        if (parsedArguments.positional().isEmpty() && parsedArguments.values().get(VERSION)) {
             return printToStdout(VersionText::of);
         }
         return configure(arguments, parsedArguments).map(this::runServer).orElse(EXIT_FAILURE);
@@ -155,7 +163,7 @@ public final class Launcher {
             ServerConfig config =
                     buildConfig(
                             parsedArguments,
-                            CommandLine.redact(arguments, ServerFlag::redactForHttp));
+                            CommandLine.redact(arguments, Setting::redactForHttp));
             logArguments(arguments);
             DistributionDefaults.read(home).product().ifPresent(this::logProduct);
             return Optional.of(config);
@@ -176,17 +184,13 @@ public final class Launcher {
             throw new ConfigException(
                     "\"" + parsedArguments.positional().get() + "\" is not a valid flag");
         }
-        String configFile = parsedArguments.values().string("config-file");
+        String configFile = parsedArguments.values().get(CONFIG_FILE);
         if (configFile.isEmpty()) configFile = environment.getOrDefault("ETCD_CONFIG_FILE", "");
         if (configFile.isEmpty()) {
-            EnvironmentVariables.apply(environment, parsedArguments.values(), log);
-            applyDefaults(parsedArguments.values());
-            return ServerConfigFactory.build(
-                    parsedArguments.values(), false, home, log, redactedCommandLine);
+            Configuration values = applyDefaults(EnvironmentVariables.apply(environment, parsedArguments.values(), log));
+            return ServerConfigFactory.build(values, false, home, log, redactedCommandLine);
         }
-        ParsedFlags values = ConfigFile.read(Path.of(configFile), log);
-        values.overrideDefaults(parsedArguments.values().defaultOverrides());
-        applyDefaults(values);
+        Configuration values = applyDefaults(ConfigFile.read(Path.of(configFile), log).withDefaults(parsedArguments.values().defaultOverrides()));
         try {
             return ServerConfigFactory.build(values, true, home, log, redactedCommandLine);
         } finally {
@@ -198,10 +202,9 @@ public final class Launcher {
         }
     }
 
-    private void applyDefaults(ParsedFlags values) {
+    private Configuration applyDefaults(Configuration values) {
         DistributionConfig distribution = DistributionDefaults.read(home);
-        RecordedPlugins.apply(distribution, values);
-        DistributionDefaults.apply(distribution, values, log);
+        return DistributionDefaults.apply(distribution, RecordedPlugins.apply(distribution, values), log);
     }
 
     private void logProduct(DistributionConfig.Product product) {
@@ -214,7 +217,7 @@ public final class Launcher {
     }
 
     private void logArguments(List<String> arguments) {
-        log.info("Running: ", "args", CommandLine.redact(arguments, ServerFlag::redact));
+        log.info("Running: ", "args", CommandLine.redact(arguments, Setting::redact));
     }
 
     private int runServer(ServerConfig config) {
@@ -250,8 +253,8 @@ public final class Launcher {
     }
 
     private static boolean usesTls(ServerConfig config) {
-        return config.addresses().listenPeer().stream().anyMatch(url -> url.isSecure())
-                || config.addresses().allClientListenUrls().stream()
+        return config.get(LISTEN_PEER_URLS).stream().anyMatch(url -> url.isSecure())
+                || config.allClientListenUrls().stream()
                         .anyMatch(url -> url.isSecure());
     }
 
@@ -289,13 +292,12 @@ public final class Launcher {
                         || message.startsWith("--initial-cluster has");
         if (!isMembershipError) return;
         log.error("bootstrap failed", "error", failure);
-        String peerUrls = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
-        if (config.bootstrap()
-                .initialCluster()
-                .equals(ServerFlags.get("initial-cluster").defaultValue())) {
+        String peerUrls = String.join(",", MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)));
+        if (config.discovery().initialCluster()
+                .equals(INITIAL_CLUSTER.defaultValue())) {
             log.warn("forgot to set --initial-cluster?");
         }
-        if (peerUrls.equals(ServerFlags.get("initial-advertise-peer-urls").defaultValue())) {
+        if (peerUrls.equals(INITIAL_ADVERTISE_PEER_URLS.defaultValue())) {
             log.warn("forgot to set --initial-advertise-peer-urls?");
         }
     }

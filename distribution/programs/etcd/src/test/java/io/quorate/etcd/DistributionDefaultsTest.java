@@ -1,5 +1,8 @@
 package io.quorate.etcd;
 
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -34,14 +37,14 @@ class DistributionDefaultsTest {
     @Test
     void flagEnvironmentVariableAndConfigFileOverrideDefault() throws Exception {
         writeDistributionConfig("--name=vendor");
-        assertEquals("vendor", buildConfig().name());
-        assertEquals("flag", buildConfig("--name=flag").name());
+        assertEquals("vendor", buildConfig().get(NAME));
+        assertEquals("flag", buildConfig("--name=flag").get(NAME));
         environment.put("ETCD_NAME", "variable");
-        assertEquals("variable", buildConfig().name());
+        assertEquals("variable", buildConfig().get(NAME));
         Path file = Files.writeString(home.resolve("etcd.yml"), "snapshot-count: 5");
-        assertEquals("vendor", buildConfig("--config-file=" + file).name());
+        assertEquals("vendor", buildConfig("--config-file=" + file).get(NAME));
         Files.writeString(file, "name: file");
-        assertEquals("file", buildConfig("--config-file=" + file).name());
+        assertEquals("file", buildConfig("--config-file=" + file).get(NAME));
     }
 
     @Test
@@ -95,7 +98,7 @@ class DistributionDefaultsTest {
                 "--admission-setting=protect.a=1",
                 "--authentication-plugin=ldap",
                 "--authentication-setting=ldap.a=1");
-        assertEquals(1, buildConfig().http().extensions().services().listenUrls().size());
+        assertEquals(1, buildConfig().get(LISTEN_EXTENSION_URLS).size());
 
         ServerConfig config =
                 buildConfig(
@@ -103,20 +106,20 @@ class DistributionDefaultsTest {
                         "--admission-plugin=",
                         "--authentication-plugin=",
                         "--transport=rafthttp");
-        assertEquals(List.of(), config.http().extensions().services().listenUrls());
-        assertEquals(List.of(), config.policies().admission().plugins());
+        assertEquals(List.of(), config.get(LISTEN_EXTENSION_URLS));
+        assertEquals(List.of(), config.get(ADMISSION_PLUGIN));
     }
 
     @Test
     void userDiscoveryMethodOverridesDefault() throws Exception {
         writeDistributionConfig("--discovery-endpoints=http://a:1", "--discovery-token=t");
-        assertEquals("token", buildConfig().bootstrap().discovery());
+        assertEquals("token", buildConfig().discovery().plugin());
         assertEquals(
-                "token", buildConfig("--discovery-endpoints=http://b:1").bootstrap().discovery());
+                "token", buildConfig("--discovery-endpoints=http://b:1").discovery().plugin());
         assertEquals(
                 "static",
-                buildConfig("--initial-cluster=default=http://b:1").bootstrap().discovery());
-        assertEquals("acme", buildConfig("--discovery-plugin=acme").bootstrap().discovery());
+                buildConfig("--initial-cluster=default=http://b:1").discovery().plugin());
+        assertEquals("acme", buildConfig("--discovery-plugin=acme").discovery().plugin());
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.etcd.flags.CommandLine;
 import io.quorate.etcd.logging.CapturedLog;
@@ -147,10 +147,7 @@ class EarlierReleaseFlagsTest {
 
     private CorruptCheck corruptCheck(Map<String, String> environment, String... flags)
             throws UsageException {
-        return configure(environment, flags)
-                .orElseThrow(() -> new AssertionError(log.text()))
-                .maintenance()
-                .corruptCheck();
+        return CorruptCheck.of(configure(environment, flags).orElseThrow(() -> new AssertionError(log.text())).settings());
     }
 
     private Optional<ServerConfig> configure(Map<String, String> environment, String... flags)

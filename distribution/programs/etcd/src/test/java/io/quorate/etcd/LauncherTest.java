@@ -1,5 +1,17 @@
 package io.quorate.etcd;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
+import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
+import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,15 +19,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.api.common.MemberUrl;
 import io.quorate.cli.flag.UsageException;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.maintenance.CorruptCheck;
+import io.quorate.engine.node.settings.AutoCompaction;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.FeatureGate;
+import io.quorate.engine.node.settings.MemberSettings;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.etcd.flags.CommandLine;
-import io.quorate.etcd.flags.ServerFlag;
-import io.quorate.etcd.flags.ServerFlags;
 import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
@@ -64,7 +78,7 @@ class LauncherTest {
     void helpPrintsUsageToStderrAndFlagsToStdout() {
         assertEquals(0, run("--help"));
         assertTrue(text(err).startsWith("Usage:"));
-        for (ServerFlag flag : ServerFlags.ALL) {
+        for (Setting<?> flag : SettingCatalog.ALL) {
             assertTrue(text(out).contains("\n  --" + flag.name() + " '"), flag.name());
         }
     }
@@ -184,7 +198,7 @@ class LauncherTest {
     @Tag("FL-60")
     @Tag("FL-95")
     void tlsFlagsConfigureClientAndPeerSeparately() {
-        ServerConfig.Security security =
+        ServerConfig config =
                 buildConfig(
                                 "--cert-file c --key-file k --client-cert-allowed-hostname a,b"
                                         + " --peer-cert-file pc --peer-key-file pk"
@@ -192,28 +206,28 @@ class LauncherTest {
                                         + " --peer-skip-client-san-verification"
                                         + " --peer-auto-tls --self-signed-cert-validity 4")
                         .orElseThrow()
-                        .security();
+                        ;
         assertEquals(
                 "cert = c, key = k, client-cert=, client-key=, trusted-ca = ,"
                         + " client-cert-auth = false, crl-file = ",
-                security.client().toString());
-        assertEquals(List.of("a", "b"), security.client().allowedHosts());
+                config.clientTls().toString());
+        assertEquals(List.of("a", "b"), config.clientTls().allowedHosts());
         assertEquals(
                 "cert = pc, key = pk, client-cert=, client-key=, trusted-ca = pt,"
                         + " client-cert-auth = false, crl-file = ",
-                security.peer().toString());
-        assertEquals(List.of("x", "y"), security.peer().allowedCommonNames());
-        assertTrue(security.peer().skipClientSanVerification());
-        assertTrue(security.peerAuto());
-        assertFalse(security.clientAuto());
-        assertEquals(4, security.selfSignedYears());
+                config.peerTls().toString());
+        assertEquals(List.of("x", "y"), config.peerTls().allowedCommonNames());
+        assertTrue(config.peerTls().skipClientSanVerification());
+        assertTrue(config.get(PEER_AUTO_TLS));
+        assertFalse(config.get(AUTO_TLS));
+        assertEquals(4, config.get(SELF_SIGNED_CERT_VALIDITY));
     }
 
     @Test
     @Tag("FL-33")
     void nameWithoutInitialClusterFormsSingleMemberCluster() {
         ServerConfig config = buildConfig("--name a").orElseThrow();
-        assertEquals("a=http://localhost:2380", config.bootstrap().initialCluster());
+        assertEquals("a=http://localhost:2380", config.discovery().initialCluster());
         assertEquals(Path.of("a.etcd"), config.dataDir());
         assertTrue(
                 log.containsLine("'data-dir' was empty; using default", "\"data-dir\":\"a.etcd\""));
@@ -221,18 +235,18 @@ class LauncherTest {
 
     @Test
     void discoveryPluginIsSelectedByNameWithSettings() {
-        var defaultBootstrap = buildConfig("--name a").orElseThrow().bootstrap();
-        assertEquals("static", defaultBootstrap.discovery());
-        var selectedBootstrap =
+        var defaultBootstrap = buildConfig("--name a").orElseThrow().discovery();
+        assertEquals("static", defaultBootstrap.plugin());
+        var config =
                 buildConfig(
                                 "--discovery-plugin=acme --discovery-setting acme.region=eu"
                                         + " --discovery-setting=acme.key=open=sesame"
                                         + " --initial-cluster-token t")
-                        .orElseThrow()
-                        .bootstrap();
-        assertEquals("acme", selectedBootstrap.discovery());
+                        .orElseThrow();
+var selectedBootstrap = config.discovery();
+assertEquals("acme", selectedBootstrap.plugin());
         assertEquals(Map.of("region", "eu", "key", "open=sesame"), selectedBootstrap.settings());
-        assertEquals("t", selectedBootstrap.token());
+        assertEquals("t", config.get(INITIAL_CLUSTER_TOKEN));
         assertFalse(selectedBootstrap.toString().contains("sesame"), selectedBootstrap::toString);
         assertFalse(log.containsLine("sesame"), log.text());
         assertTrue(log.containsLine("\"--discovery-setting\",\"acme.region=***\""), log.text());
@@ -247,11 +261,11 @@ class LauncherTest {
                                 "--discovery-srv example.com --discovery-srv-name=blue"
                                         + " --discovery-setting dns.retry-timeout=5s")
                         .orElseThrow();
-        assertEquals("dns", config.bootstrap().discovery());
+        assertEquals("dns", config.discovery().plugin());
         assertEquals(
                 Map.of("srv", "example.com", "srv-name", "blue", "retry-timeout", "5s"),
-                config.bootstrap().settings());
-        assertEquals("example.com", config.security().peer().serverName().orElseThrow());
+                config.discovery().settings());
+        assertEquals("example.com", config.peerTls().serverName().orElseThrow());
     }
 
     @Test
@@ -266,8 +280,8 @@ class LauncherTest {
                                         + " --discovery-password sesame"
                                         + " --discovery-insecure-transport=f")
                         .orElseThrow()
-                        .bootstrap();
-        assertEquals("token", bootstrap.discovery());
+                        .discovery();
+        assertEquals("token", bootstrap.plugin());
         assertEquals(
                 Map.of(
                         "token",
@@ -298,7 +312,7 @@ class LauncherTest {
                                         + " --discovery-request-timeout 1s --discovery-keepalive-time"
                                         + " 2s --discovery-keepalive-timeout 3s")
                         .orElseThrow()
-                        .bootstrap()
+                        .discovery()
                         .settings();
         assertEquals("1000000000ns", settings.get("request-timeout"));
         assertEquals("2000000000ns", settings.get("keepalive-time"));
@@ -314,29 +328,28 @@ class LauncherTest {
         assertEquals(Path.of("default.etcd"), config.dataDir());
         assertEquals(
                 List.of("http://localhost:2379"),
-                MemberUrl.toStrings(config.addresses().listenClient()));
+                MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS)));
         assertEquals(
                 List.of("http://localhost:2380"),
-                MemberUrl.toStrings(config.addresses().listenPeer()));
-        assertEquals("default=http://localhost:2380", config.bootstrap().initialCluster());
+                MemberUrl.toStrings(config.get(LISTEN_PEER_URLS)));
+        assertEquals("default=http://localhost:2380", config.discovery().initialCluster());
     }
 
     @Test
     @Tag("SD-02")
     @Tag("SD-04")
     void listenUrlsTakeWildcardAndAdvertisedUrlsTakeHostNames() {
-        var addresses =
+        var config =
                 buildConfig(
                                 "-listen-client-urls http://0.0.0.0:2379,http://0.0.0.0:4001"
                                         + " -advertise-client-urls http://etcd.example.com:2379")
-                        .orElseThrow()
-                        .addresses();
+                        .orElseThrow();
         assertEquals(
                 List.of("http://0.0.0.0:2379", "http://0.0.0.0:4001"),
-                MemberUrl.toStrings(addresses.listenClient()));
+                MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS)));
         assertEquals(
                 List.of("http://etcd.example.com:2379"),
-                MemberUrl.toStrings(addresses.advertiseClient()));
+                MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
     }
 
     @Test
@@ -345,8 +358,7 @@ class LauncherTest {
         List<MemberUrl> advertised =
                 buildConfig("--listen-peer-urls http://0.0.0.0:2380")
                         .orElseThrow()
-                        .addresses()
-                        .advertisePeer();
+                        .get(INITIAL_ADVERTISE_PEER_URLS);
         assumeTrue(
                 Files.readAllLines(Path.of("/proc/net/route")).stream()
                         .anyMatch(route -> route.matches("\\S+\t00000000\t.*")),
@@ -364,8 +376,8 @@ class LauncherTest {
         var bootstrap =
                 buildConfig("--discovery https://d/1 --discovery-proxy=p:3128")
                         .orElseThrow()
-                        .bootstrap();
-        assertEquals("url", bootstrap.discovery());
+                        .discovery();
+        assertEquals("url", bootstrap.plugin());
         assertEquals(Map.of("url", "https://d/1", "proxy", "p:3128"), bootstrap.settings());
     }
 
@@ -381,16 +393,12 @@ class LauncherTest {
                         .orElseThrow();
         assertEquals(
                 List.of("http://127.0.0.1:1", "http://127.0.0.1:2"),
-                MemberUrl.toStrings(config.addresses().listenClient()));
+                MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS)));
     }
 
     @Test
     void lastValueOfRepeatedFeatureGateWins() {
-        assertEquals(
-                MaintenanceConfig.DEFAULT,
-                buildConfig("--feature-gates=InitialCorruptCheck=true,InitialCorruptCheck=false")
-                        .orElseThrow()
-                        .maintenance());
+        assertEquals(Configuration.DEFAULT.get(FEATURE_GATES), buildConfig("--feature-gates=InitialCorruptCheck=true,InitialCorruptCheck=false").orElseThrow().get(FEATURE_GATES));
     }
 
     @Test
@@ -400,24 +408,23 @@ class LauncherTest {
     @Tag("FL-94")
     @Tag("FL-97")
     void maintenanceFlagsAreApplied() {
-        assertEquals(
-                MaintenanceConfig.DEFAULT, buildConfig("--name a").orElseThrow().maintenance());
-        MaintenanceConfig maintenance =
+        Configuration defaults = buildConfig("--name a").orElseThrow().settings();
+assertEquals(2L << 30, MemberSettings.effectiveQuotaBytes(defaults));
+assertEquals(new CorruptCheck(false, Duration.ZERO, Duration.ZERO), CorruptCheck.of(defaults));
+assertEquals(new CompactionThrottle(1000, Duration.ofMillis(10)), CompactionThrottle.of(defaults));
+Configuration settings =
                 buildConfig(
                                 "--quota-backend-bytes=-1 --corrupt-check-time=1h"
                                         + " --compact-hash-check-time=2m --compaction-batch-limit=7"
                                         + " --compaction-sleep-interval=2ms --warning-apply-duration=1s"
                                         + " --feature-gates=CompactHashCheck=true,InitialCorruptCheck=true")
                         .orElseThrow()
-                        .maintenance();
-        assertEquals(
-                new MaintenanceConfig(
-                        -1,
-                        new AutoCompaction.Off(),
-                        new CorruptCheck(true, Duration.ofHours(1), Duration.ofMinutes(2)),
-                        new CompactionThrottle(7, Duration.ofMillis(2)),
-                        Duration.ofSeconds(1)),
-                maintenance);
+                        .settings();
+assertEquals(-1, MemberSettings.effectiveQuotaBytes(settings));
+assertEquals(new AutoCompaction.Off(), settings.get(AUTO_COMPACTION_RETENTION));
+assertEquals(new CorruptCheck(true, Duration.ofHours(1), Duration.ofMinutes(2)), CorruptCheck.of(settings));
+assertEquals(new CompactionThrottle(7, Duration.ofMillis(2)), CompactionThrottle.of(settings));
+assertEquals(Duration.ofSeconds(1), settings.get(WARNING_APPLY_DURATION));
     }
 
     @ParameterizedTest
@@ -441,7 +448,7 @@ class LauncherTest {
             String commandLine, String expectedCompaction) {
         assertEquals(
                 expectedCompaction,
-                buildConfig(commandLine).orElseThrow().maintenance().autoCompaction().toString());
+                buildConfig(commandLine).orElseThrow().get(AUTO_COMPACTION_RETENTION).toString());
     }
 
     @Test
@@ -529,11 +536,7 @@ class LauncherTest {
             String gates, String ignoredGate, boolean initialCorruptCheck) {
         ServerConfig config = buildConfig("--feature-gates=" + gates).orElseThrow();
         assertTrue(log.containsLine("feature gate has no effect", ignoredGate), log.text());
-        assertTrue(
-                config.features()
-                        .contains(
-                                new ServerConfig.Feature(
-                                        "InitialCorruptCheck", "ALPHA", initialCorruptCheck)));
+        assertEquals(initialCorruptCheck, config.get(FEATURE_GATES).contains(FeatureGate.INITIAL_CORRUPT_CHECK));
     }
 
     @Test
@@ -566,7 +569,7 @@ class LauncherTest {
                                 "--watch-progress-notify-interval=5s"));
         assertEquals(
                 Duration.ofSeconds(5),
-                config.orElseThrow().limits().watchProgressInterval(),
+                config.orElseThrow().get(WATCH_PROGRESS_NOTIFY_INTERVAL),
                 log::toString);
     }
 

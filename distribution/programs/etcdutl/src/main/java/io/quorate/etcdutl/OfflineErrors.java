@@ -1,6 +1,6 @@
 package io.quorate.etcdutl;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.StorageException;

@@ -1,7 +1,7 @@
 package io.quorate.proxy;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.Latin1Strings;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.cli.CliDialect;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;

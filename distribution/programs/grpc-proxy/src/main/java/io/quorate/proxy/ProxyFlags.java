@@ -2,6 +2,7 @@ package io.quorate.proxy;
 
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
@@ -12,7 +13,6 @@ import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.memory.ServerMemory;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;

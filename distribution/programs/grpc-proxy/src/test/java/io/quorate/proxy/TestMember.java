@@ -1,5 +1,7 @@
 package io.quorate.proxy;
 
+import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ServerServiceDefinition;
@@ -64,14 +66,7 @@ public final class TestMember implements AutoCloseable {
         services =
                 V3Services.create(
                         node,
-                        new ServiceSettings(
-                                ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
-                                ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                                ServiceSettings.DEFAULT_QUOTA_BYTES,
-                                ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                                ServiceSettings.MIN_WATCH_PROGRESS_INTERVAL,
-                                false,
-                                4),
+                        ServiceSettings.DEFAULT.with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms").with(BCRYPT_COST, 4),
                         rpcMetrics);
     }
 

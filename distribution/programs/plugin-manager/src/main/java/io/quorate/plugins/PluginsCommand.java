@@ -1,8 +1,8 @@
 package io.quorate.plugins;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Redaction;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.ClientSslContexts;
 import io.quorate.cli.Action;
 import io.quorate.cli.CliDialect;

@@ -1,5 +1,7 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
@@ -17,7 +19,7 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.raft.ElectionTickAdvance;
 import io.quorate.engine.node.raft.RaftEvent;
@@ -61,7 +63,7 @@ public final class Node implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final NodeConfig config;
-    private final ClusterSettings clusterSettings;
+    
     private final NodeRuntime runtime;
     private final NodeComponents components;
     private final AdmissionGate admission;
@@ -97,36 +99,36 @@ public final class Node implements AutoCloseable {
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener) {
-        return start(config, ClusterSettings.STANDALONE, log, store, metrics, listener);
+        return start(config, ClusterEnvironment.STANDALONE, log, store, metrics, listener);
     }
 
     /**
-     * Starts a member with the given cluster settings. Otherwise behaves like the standalone
+     * Starts a member that may have peers. Otherwise behaves like the standalone
      * variant.
      *
      * @throws io.quorate.spi.transport.TransportException if a peer address cannot be bound
      */
     public static Node start(
             NodeConfig config,
-            ClusterSettings clusterSettings,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener) {
-        return start(config, clusterSettings, log, store, metrics, listener, NodeRuntime.system());
+        return start(config, cluster, log, store, metrics, listener, NodeRuntime.system());
     }
 
-    /** Starts a member with the given cluster settings, clocks and threads. */
+    /** Starts a member that may have peers, with the given clocks and threads. */
     public static Node start(
             NodeConfig config,
-            ClusterSettings clusterSettings,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener,
             NodeRuntime runtime) {
         try (var closeGuard = new CloseGuard(log, store)) {
-            Node node = new Node(config, clusterSettings, log, store, metrics, listener, runtime);
+            Node node = new Node(config, cluster, log, store, metrics, listener, runtime);
             closeGuard.release();
             node.startLoops();
             return node;
@@ -135,19 +137,19 @@ public final class Node implements AutoCloseable {
 
     private Node(
             NodeConfig config,
-            ClusterSettings clusterSettings,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateStore store,
             MetricRegistry registry,
             NodeListener listener,
             NodeRuntime runtime) {
         this.config = config;
-        this.clusterSettings = clusterSettings;
+        
         this.runtime = runtime;
         this.components =
                 new NodeComponents(
                         config,
-                        clusterSettings,
+                        cluster,
                         log,
                         store,
                         registry,
@@ -224,7 +226,7 @@ public final class Node implements AutoCloseable {
     }
 
     private Optional<ElectionTickAdvance> startTickAdvance(PeerManager peers) {
-        if (!clusterSettings.electionTickAdvance()) {
+        if (!config.get(INITIAL_ELECTION_TICK_ADVANCE)) {
             LOG.log(
                     INFO,
                     "skipping initial election tick advance",
@@ -455,7 +457,7 @@ public final class Node implements AutoCloseable {
 
     /** Returns the maximum size of an encoded proposal, in bytes. */
     public int maxRequestBytes() {
-        return config.maxRequestBytes();
+        return config.get(MAX_REQUEST_BYTES);
     }
 
     /**

@@ -1,5 +1,11 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
+import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURATION;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
+
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
@@ -7,6 +13,7 @@ import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.node.apply.CompactionScheduler;
+import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaderConfirmation;
@@ -15,6 +22,7 @@ import io.quorate.engine.node.lease.LeaseManager;
 import io.quorate.engine.node.lease.Lessor;
 import io.quorate.engine.node.maintenance.AutoCompactor;
 import io.quorate.engine.node.maintenance.BackendQuota;
+import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.node.maintenance.CorruptionChecker;
 import io.quorate.engine.node.maintenance.MaintenanceOperations;
 import io.quorate.engine.node.maintenance.PeerHashClient;
@@ -24,7 +32,7 @@ import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.maintenance.V2KeyExpirer;
 import io.quorate.engine.node.maintenance.V2StoreChecker;
 import io.quorate.engine.node.membership.Bootstrap;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.FirstStartValidator;
@@ -61,6 +69,7 @@ import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.PendingRequestLimit;
+import io.quorate.engine.node.settings.FeatureGate;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -181,7 +190,7 @@ final class NodeComponents {
      */
     NodeComponents(
             NodeConfig config,
-            ClusterSettings clusterSettings,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateStore store,
             MetricRegistry registry,
@@ -204,18 +213,18 @@ final class NodeComponents {
 
         // Identity and initial state.
         var etcdApplySettings =
-                new EtcdApplySettings(config.minLeaseTtl(), clusterSettings.maxLearners());
+                new EtcdApplySettings(config.minLeaseTtl(), config.get(MAX_LEARNERS));
         boolean isFirstStart = FirstStartValidator.isFirstStart(log, state.applied());
-        var bootstrap = Bootstrap.of(config, clusterSettings, log, state);
+        var bootstrap = Bootstrap.of(config, cluster, log, state);
         if (isFirstStart
-                && mayHaveEtcdPeers(clusterSettings)
+                && mayHaveEtcdPeers(cluster)
                 && !state.protocol().isEtcdCompatible()) {
             state.initializeProtocol(etcdApplySettings);
         } else {
             state.setEtcdSettings(etcdApplySettings);
         }
         this.identity = bootstrap.identity();
-        this.identityGate = new IdentityGate(config, clusterSettings, log, state, runtime);
+        this.identityGate = new IdentityGate(config, cluster, log, state, runtime);
         this.initialPeers = bootstrap.initialPeers();
         long memberId = identity.memberId();
         Duration timeout = config.requestTimeout();
@@ -235,7 +244,7 @@ final class NodeComponents {
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
-                        config.maintenance(), state::quotaBytes, state::hasCompactedHistory);
+                        config.settings(), state::quotaBytes, state::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
@@ -263,26 +272,26 @@ final class NodeComponents {
         this.peerClient =
                 new PeerHttpClient(
                         timeout,
-                        clusterSettings
+                        cluster
                                 .transportFactory()
                                 .flatMap(TransportFactory::sslSocketFactory));
         this.renewalClient =
                 new PeerHttpClient(
                         timeout,
-                        clusterSettings
+                        cluster
                                 .transportFactory()
                                 .flatMap(TransportFactory::sslSocketFactory));
         var hashClient =
                 new PeerHashClient(identity, identityGate::identity, state::members, peerClient);
-        boolean standalone = clusterSettings.transportFactory().isEmpty();
+        boolean standalone = cluster.transportFactory().isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
                         standalone ? PeerHashes.NONE : hashClient,
                         standalone ? V2StoreChecker.PeerV2Hashes.NONE : hashClient::fetchV2Hashes);
-        if (config.maintenance().corruptCheck().compactionPeriod().isPositive()) {
+        if (CorruptCheck.of(config.settings()).compactionPeriod().isPositive()) {
             state.requireCompactionHashes();
         }
-        if (config.maintenance().corruptCheck().initial()) {
+        if (CorruptCheck.of(config.settings()).initial()) {
             corruptionChecker.initialCheck();
         }
 
@@ -292,7 +301,7 @@ final class NodeComponents {
                         identity, config, timeout, this::publishAttributes, shutdown::isStopping);
         var versionClient = new PeerVersionClient(memberId, state::members, peerClient);
         boolean requestsEtcdProtocol =
-                clusterSettings
+                cluster
                         .transportFactory()
                         .filter(TransportFactory::supportsEtcdPeers)
                         .isPresent();
@@ -325,7 +334,7 @@ final class NodeComponents {
         this.authentication =
                 new Authentication(
                         state,
-                        config.tokens(),
+                        config.get(AUTH_TOKEN),
                         config.memory().auxiliaryBytes(),
                         nanoTime,
                         runtime.wallClock(),
@@ -337,7 +346,7 @@ final class NodeComponents {
                 new OutgoingSnapshots(
                         state::view,
                         new VersionedSnapshotFormat(
-                                clusterSettings
+                                cluster
                                         .transportFactory()
                                         .map(TransportFactory::etcdSnapshotFormat)
                                         .orElse(SnapshotFormat.NATIVE)));
@@ -351,13 +360,12 @@ final class NodeComponents {
                         snapshots,
                         () -> state.protocol().sinceIndex());
         RawNode rawNode = createRawNode(bootstrap, storage);
-        this.peers = clusterSettings.transportFactory().map(this::createPeerManager);
+        this.peers = cluster.transportFactory().map(this::createPeerManager);
         this.appendStatistics =
                 peers.map(PeerManager::appendStatistics)
                         .orElseGet(() -> new AppendStatistics(nanoTime));
         this.reconfigValidator =
-                new ReconfigValidator(
-                        clusterSettings,
+                new ReconfigValidator(config.settings(),
                         memberId,
                         state,
                         peers.map(present -> present::connectedSince),
@@ -397,7 +405,7 @@ final class NodeComponents {
     }
 
     /** Returns whether a new member must start at protocol version 0 instead of 1. */
-    private static boolean mayHaveEtcdPeers(ClusterSettings settings) {
+    private static boolean mayHaveEtcdPeers(ClusterEnvironment settings) {
         return settings.transportFactory().isPresent()
                 && settings.clusterToJoin().filter(ExistingCluster::legacyLog).isEmpty();
     }
@@ -446,7 +454,7 @@ final class NodeComponents {
     /** Starts automatic compaction and the periodic corruption checks. */
     PeriodicTasks startPeriodicTasks() {
         return new PeriodicTasks(
-                config.maintenance(),
+                config.settings(),
                 new AutoCompactor.Host(
                         state::revision,
                         this::isLeader,
@@ -476,7 +484,7 @@ final class NodeComponents {
                 new Lessor.Timing(
                         config.electionTimeout().toNanos(),
                         config.requestTimeout().toNanos(),
-                        config.leaseCheckpoint() ? LEASE_CHECKPOINT_INTERVAL.toNanos() : 0);
+                        config.get(FEATURE_GATES).contains(FeatureGate.LEASE_CHECKPOINT) ? LEASE_CHECKPOINT_INTERVAL.toNanos() : 0);
         return new Lessor(
                 state,
                 new Lessor.Host() {
@@ -553,7 +561,7 @@ final class NodeComponents {
                                 MAX_INFLIGHT_MESSAGES,
                                 memory.inflightBytes(),
                                 CHECK_QUORUM,
-                                config.preVote(),
+                                config.get(PRE_VOTE),
                                 DISABLE_PROPOSAL_FORWARDING,
                                 STEP_DOWN_ON_REMOVAL,
                                 runtime.random(),
@@ -581,7 +589,7 @@ final class NodeComponents {
                         state.clusterVersion().orElse(""),
                         publisher.versionKnown(),
                         versionMonitor::updateIfNeeded,
-                        config.maintenance().slowApplyThreshold(),
+                        config.get(WARNING_APPLY_DURATION),
                         runtime.wallClock());
         return new ApplyLoop(
                 state,
@@ -594,7 +602,7 @@ final class NodeComponents {
                 this::checkStateMemory,
                 new CompactionScheduler(
                         state,
-                        config.maintenance().compactionThrottle(),
+                        CompactionThrottle.of(config.settings()),
                         quota,
                         stateMemory,
                         observer,

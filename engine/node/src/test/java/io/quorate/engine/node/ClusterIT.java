@@ -1,14 +1,12 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestCluster.until;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
@@ -96,7 +94,7 @@ final class ClusterIT {
     @Test
     @Tag("T2")
     void voteRequestsWaitUntilTermIsDurable() {
-        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
             cluster.start("a", TestCluster.memoryProvider(), null);
             cluster.start("b", TestCluster.memoryProvider(), null);
             SimulatedLog candidateLog = new SimulatedLog();
@@ -304,7 +302,7 @@ final class ClusterIT {
     @Test
     @Tag("T16")
     void concurrentMembershipChangeIsDroppedAndTimesOut() {
-        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
             Map<String, SimulatedLog> logs = new TreeMap<>();
             for (String name : List.of("a", "b", "c")) {
                 logs.put(name, new SimulatedLog());
@@ -349,7 +347,7 @@ final class ClusterIT {
     @Test
     @Tag("T31")
     void outOfMemoryDuringApplyStopsOnlyThatMember() {
-        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
             Map<String, SimulatedStore> stores = new TreeMap<>();
             for (String name : List.of("a", "b", "c")) {
                 stores.put(name, new SimulatedStore());

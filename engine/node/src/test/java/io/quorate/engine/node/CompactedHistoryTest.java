@@ -3,16 +3,14 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
+import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
+import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
@@ -186,13 +184,7 @@ class CompactedHistoryTest {
     }
 
     private void start(long quota, NodeConfig config) {
-        var maintenance =
-                new MaintenanceConfig(
-                        quota,
-                        new AutoCompaction.Off(),
-                        CorruptCheck.OFF,
-                        new CompactionThrottle(2, Duration.ofHours(1)),
-                        MaintenanceConfig.DEFAULT_SLOW_APPLY_THRESHOLD);
+        
         var measuredStore =
                 new ForwardingStateStore(store) {
                     @Override
@@ -203,7 +195,7 @@ class CompactedHistoryTest {
                         return future;
                     }
                 };
-        member = new TestMember(config.with(maintenance), log, measuredStore).awaitReady();
+        member = new TestMember(config.with(QUOTA_BACKEND_BYTES, quota).with(COMPACTION_BATCH_LIMIT, 2).with(COMPACTION_SLEEP_INTERVAL, "1h"), log, measuredStore).awaitReady();
         state = member.node.state();
     }
 }

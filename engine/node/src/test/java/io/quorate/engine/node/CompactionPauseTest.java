@@ -1,17 +1,13 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.api.common.GoDurations;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.state.command.Command;
@@ -95,16 +91,10 @@ class CompactionPauseTest {
     }
 
     private void start(Duration pause) {
-        var maintenanceConfig =
-                new MaintenanceConfig(
-                        0,
-                        new AutoCompaction.Off(),
-                        CorruptCheck.OFF,
-                        new CompactionThrottle(BATCH_LIMIT, pause),
-                        MaintenanceConfig.DEFAULT_SLOW_APPLY_THRESHOLD);
+        
         member =
                 new TestMember(
-                                TestMember.CONFIG.with(maintenanceConfig),
+                                TestMember.CONFIG.with(COMPACTION_BATCH_LIMIT, BATCH_LIMIT).with(COMPACTION_SLEEP_INTERVAL, pause.isZero() ? "-1s" : GoDurations.format(pause)),
                                 new SimulatedLog(),
                                 new SimulatedStore(),
                                 new PauseCapturingWorkers(Workers.threads()))

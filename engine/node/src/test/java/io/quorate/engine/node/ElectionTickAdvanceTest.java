@@ -1,11 +1,12 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.raft.ElectionTickAdvance;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -163,14 +164,10 @@ final class ElectionTickAdvanceTest {
             var storage = TestCluster.memoryProvider();
             node =
                     Node.start(
-                            TestMember.memberConfig(name, initialCluster, "test"),
-                            new ClusterSettings(
+                            TestMember.memberConfig(name, initialCluster, "test").with(INITIAL_ELECTION_TICK_ADVANCE, tickAdvanceEnabled),
+                            new ClusterEnvironment(
                                     Optional.of(network.transportFactory()),
-                                    true,
-                                    1,
                                     Optional.empty(),
-                                    false,
-                                    tickAdvanceEnabled,
                                     IdentityStore.NONE),
                             TestCluster.openLog(storage, null),
                             TestCluster.openState(storage, null),

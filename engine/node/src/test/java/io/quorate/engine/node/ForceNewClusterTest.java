@@ -1,12 +1,10 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageProvider;
 
@@ -29,7 +27,7 @@ final class ForceNewClusterTest {
     @Tag("RC-11")
     @Tag("FL-101")
     void survivorContinuesAloneWithItsData() {
-        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
             List.of("a", "b", "c")
                     .forEach(n -> cluster.start(n, storageProvider, directory.resolve(n)));
             cluster.awaitReady();
@@ -72,7 +70,7 @@ final class ForceNewClusterTest {
 
     @Test
     void promotionOfALearnerIsNotCountedAsARemoval() {
-        try (TestCluster cluster = TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+        try (TestCluster cluster = TestCluster.unstarted(1);
                 CapturedLog log = new CapturedLog()) {
             Replica voter = cluster.start("a", storageProvider, directory.resolve("a"));
             cluster.awaitReady();
@@ -89,7 +87,7 @@ final class ForceNewClusterTest {
     @Test
     @Tag("RC-11")
     void keepsUncommittedWrites() {
-        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
             List.of("a", "b", "c")
                     .forEach(n -> cluster.start(n, storageProvider, directory.resolve(n)));
             cluster.awaitReady();

@@ -4,7 +4,6 @@ import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.text;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -280,7 +279,7 @@ class FullDiskIT {
     }
 
     private static TestCluster clusterWithSimulatedLogs() {
-        TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+        TestCluster cluster = TestCluster.unstarted(3);
         for (String name : List.of("a", "b", "c")) {
             StateStore state = TestCluster.openState(TestCluster.memoryProvider(), null);
             cluster.start(name, new SimulatedLog(), state);
@@ -327,7 +326,7 @@ class FullDiskIT {
             CompletableFuture<Result> blockedWrite = proposeEmptyDelete(leader);
             until(() -> leader.node.alarms().contains(noSpaceAlarm(leader.node)));
 
-            cluster.awaitTicks(3 * NodeConfig.DEFAULT_ELECTION_TICKS);
+            cluster.awaitTicks(3 * TestMember.CONFIG.electionTicks());
             assertEquals(leader.id(), healthyMember.node.leader());
             assertEquals("v", leader.get("k"));
             assertEquals("v", healthyMember.get("k"));
@@ -473,7 +472,7 @@ class FullDiskIT {
             log.failResets();
             cluster.network.rejoin(laggingReplica.id());
             until(() -> cluster.network.snapshotCountTo(laggingReplica.id()) > 0);
-            cluster.awaitTicks(NodeConfig.DEFAULT_ELECTION_TICKS);
+            cluster.awaitTicks(TestMember.CONFIG.electionTicks());
             state.release();
             until(() -> log.failedResets() > 0);
             laggingReplica.close();

@@ -1,7 +1,6 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -71,7 +70,7 @@ final class LaggingStateTest {
 
     @Test
     void lastOfTwoMembersRestartsAloneAfterRemoval() {
-        try (TestCluster cluster = TestCluster.unstarted(2, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(2)) {
             for (String name : List.of("a", "b")) {
                 cluster.start(name, new SimulatedLog(), new SimulatedStore());
             }
@@ -97,7 +96,7 @@ final class LaggingStateTest {
 
     @Test
     void forceNewClusterIgnoresRejectedChangesAtAnyFlushedIndex() {
-        try (TestCluster cluster = TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(1)) {
             var log = new SimulatedLog();
             try (Replica originalReplica = cluster.start("a", log, new SimulatedStore())) {
                 await(originalReplica.node.ready());

@@ -3,12 +3,13 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.state.command.Command;
@@ -358,21 +359,7 @@ class LeaseExpiryTest {
     }
 
     private static NodeConfig configWithCheckpoints() {
-        NodeConfig base = TestMember.CONFIG;
-        return new NodeConfig(
-                base.name(),
-                base.clientUrls(),
-                base.peerUrls(),
-                base.initialCluster(),
-                base.clusterToken(),
-                base.snapshotCount(),
-                base.catchUpEntries(),
-                base.maxLogBytes(),
-                base.tick(),
-                base.electionTicks(),
-                base.maxRequestBytes(),
-                base.preVote(),
-                true);
+        return TestMember.CONFIG.with(FEATURE_GATES, "LeaseCheckpoint=true").with(MemoryBudget.ofMaxHeap());
     }
 
     private Result.LeaseGrant grant(long id, long ttl) {

@@ -3,14 +3,13 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
+import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.backend.xodus.XodusStorageProvider;
-import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.AuthCommand;
@@ -233,14 +232,7 @@ class NoSpaceRecoveryIT {
     }
 
     private static NodeConfig withQuota() {
-        MaintenanceConfig defaults = MaintenanceConfig.DEFAULT;
-        return TestMember.CONFIG.with(
-                new MaintenanceConfig(
-                        QUOTA_BYTES,
-                        defaults.autoCompaction(),
-                        defaults.corruptCheck(),
-                        defaults.compactionThrottle(),
-                        defaults.slowApplyThreshold()));
+        return TestMember.CONFIG.with(QUOTA_BACKEND_BYTES, QUOTA_BYTES);
     }
 
     private static NodeConfig withHeap(long bytes) {

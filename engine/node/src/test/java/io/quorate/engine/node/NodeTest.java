@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.text;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -179,7 +178,7 @@ class NodeTest {
         member.awaitReady();
         await(member.put("settled", ""));
         long lastIndex = log.lastIndex();
-        String value = "x".repeat(TestMember.CONFIG.maxRequestBytes());
+        String value = "x".repeat(TestMember.CONFIG.get(MAX_REQUEST_BYTES));
         assertEquals(EtcdError.REQUEST_TOO_LARGE, errorOf(member.put("k", value)));
         await(member.node.readBarrier());
         assertEquals(lastIndex, log.lastIndex());

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.codec.RaftMessageCodec;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
@@ -223,7 +223,7 @@ final class PeerManagerTest {
             if (restored) log.append(List.of(), new HardState(1, 0, 0)).join();
             return new IdentityGate(
                     TestMember.CONFIG,
-                    ClusterSettings.STANDALONE,
+                    ClusterEnvironment.STANDALONE,
                     log,
                     state,
                     NodeRuntime.system());

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -14,7 +13,6 @@ import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.codec.RaftMessageCodec;
-import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
@@ -219,7 +217,7 @@ final class PoisonEntryIT {
 
     @Test
     void twoVotersKeepTheirQuorumWhenOneHasNoValidPeerUrl() {
-        try (var cluster = TestCluster.unstarted(2, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (var cluster = TestCluster.unstarted(2)) {
             long id = cluster.start("a", FILE_STORAGE, directory.resolve("a")).id();
             cluster.start("b", FILE_STORAGE, directory.resolve("b"));
             cluster.awaitReady();
@@ -340,7 +338,7 @@ final class PoisonEntryIT {
     }
 
     private static TestCluster unstartedCluster() {
-        return TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+        return TestCluster.unstarted(1);
     }
 
     private TestCluster startCluster() {

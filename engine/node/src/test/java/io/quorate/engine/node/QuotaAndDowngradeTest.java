@@ -2,16 +2,13 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
-
+import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -38,14 +35,8 @@ class QuotaAndDowngradeTest {
     }
 
     private static TestMember start(long quota, SimulatedLog log, StateStore store) {
-        var maintenanceConfig =
-                new MaintenanceConfig(
-                        quota,
-                        new AutoCompaction.Off(),
-                        CorruptCheck.OFF,
-                        CompactionThrottle.DEFAULT,
-                        Duration.ofMillis(100));
-        var config = TestMember.CONFIG.with(maintenanceConfig);
+        
+        var config = TestMember.CONFIG.with(QUOTA_BACKEND_BYTES, quota);
         return new TestMember(config, log, store).awaitReady();
     }
 

@@ -1,12 +1,10 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestCluster.until;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.command.Result;
 
 import org.junit.jupiter.api.AfterEach;
@@ -22,7 +20,7 @@ import java.util.function.LongSupplier;
 
 /** Tests the batching of proposals while a replication round cannot commit. */
 class ReplicationRoundTest {
-    private final TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+    private final TestCluster cluster = TestCluster.unstarted(3);
     private final Map<Replica, SimulatedLog> logs = new HashMap<>();
     private final List<CompletableFuture<Result>> writes = new ArrayList<>();
     private volatile long frozenNanos;

@@ -2,7 +2,7 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.text;
-
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -380,22 +380,9 @@ class RestartTest {
     @Test
     void oversizedLogIsCompactedEarly() {
         var log = new SimulatedLog();
-        NodeConfig base = TestMember.CONFIG;
-        NodeConfig config =
-                new NodeConfig(
-                        base.name(),
-                        base.clientUrls(),
-                        base.peerUrls(),
-                        base.initialCluster(),
-                        base.clusterToken(),
-                        1_000_000,
-                        1_000_000,
-                        1 << 20,
-                        base.tick(),
-                        base.electionTicks(),
-                        base.maxRequestBytes(),
-                        base.preVote(),
-                        base.leaseCheckpoint());
+        // The backup setting is the limit of the log, and is not validated here.
+ NodeConfig base = TestMember.configWithSnapshotCount(1_000_000, 1_000_000);
+ NodeConfig config = NodeConfig.of(base.settings().with(BACKUP_MAX_LOG_SIZE, "1MiB"), base.peerUrls(), base.initialCluster());
         String value = "x".repeat(100_000);
         long maxLogBytes = 0;
         try (var member = new TestMember(config, log, new SimulatedStore()).awaitReady()) {

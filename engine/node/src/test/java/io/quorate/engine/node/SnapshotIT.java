@@ -3,7 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
-
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -13,7 +13,7 @@ import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.backend.xodus.XodusStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Member;
@@ -53,7 +53,7 @@ final class SnapshotIT {
     @Tag("RA-08")
     void followerWithinCatchUpEntriesNeedsNoSnapshot() {
         try (TestCluster cluster = TestCluster.withCatchUpEntries(3, SNAPSHOT_COUNT, 5000)) {
-            assertEquals(5000, NodeConfig.DEFAULT_CATCH_UP_ENTRIES);
+            assertEquals(5000, Configuration.DEFAULT.get(SNAPSHOT_CATCHUP_ENTRIES));
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
             cluster.network.isolate(isolatedFollower.id());

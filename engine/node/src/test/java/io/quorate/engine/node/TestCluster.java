@@ -1,17 +1,28 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.KeyValue;
@@ -137,7 +148,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** Starts in-memory members a, b, c, ... and waits until they are ready. */
     public static TestCluster of(int memberCount) {
-        return of(memberCount, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+        return of(memberCount, Configuration.DEFAULT.get(MemberSettings.SNAPSHOT_COUNT));
     }
 
     /**
@@ -168,13 +179,18 @@ public final class TestCluster implements AutoCloseable {
         awaitReady();
     }
 
+    /** Like {@link #unstarted(int, long)}, with the default snapshot count. */
+    public static TestCluster unstarted(int memberCount) {
+        return unstarted(memberCount, Configuration.DEFAULT.get(MemberSettings.SNAPSHOT_COUNT));
+    }
+
     /** Creates a cluster whose members the caller starts. */
     public static TestCluster unstarted(int memberCount, long snapshotCount) {
         return unstarted(
                 memberCount,
                 snapshotCount,
-                snapshotCount == NodeConfig.DEFAULT_SNAPSHOT_COUNT
-                        ? NodeConfig.DEFAULT_CATCH_UP_ENTRIES
+                snapshotCount == Configuration.DEFAULT.get(MemberSettings.SNAPSHOT_COUNT)
+                        ? Configuration.DEFAULT.get(SNAPSHOT_CATCHUP_ENTRIES)
                         : 1);
     }
 
@@ -382,37 +398,17 @@ public final class TestCluster implements AutoCloseable {
             this.name = name;
             this.log = log;
             this.tick = tick;
-            NodeConfig config =
-                    new NodeConfig(
-                                    name,
-                                    List.of("http://client-of-" + name + ":2379"),
-                                    peerUrls,
-                                    initialCluster,
-                                    "test",
-                                    snapshotCount,
-                                    catchUpEntries,
-                                    NodeConfig.DEFAULT_MAX_LOG_BYTES,
-                                    tick,
-                                    NodeConfig.DEFAULT_ELECTION_TICKS,
-                                    NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
-                                    true,
-                                    false)
-                            .with(memory.get());
-            ClusterSettings settings =
-                    new ClusterSettings(
+            Configuration settings = Configuration.DEFAULT.with(NAME, name).with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379").with(INITIAL_CLUSTER_TOKEN, "test").with(MemberSettings.SNAPSHOT_COUNT, snapshotCount).with(SNAPSHOT_CATCHUP_ENTRIES, catchUpEntries).with(HEARTBEAT_INTERVAL, tick.toMillis()).with(ELECTION_TIMEOUT, tick.toMillis() * TestMember.CONFIG.electionTicks()).with(STRICT_RECONFIG_CHECK, false).with(FORCE_NEW_CLUSTER, forceNewCluster).with(INITIAL_ELECTION_TICK_ADVANCE, false);
+            NodeConfig config = NodeConfig.of(settings, peerUrls, initialCluster).with(memory.get());
+            var environment =
+                    new ClusterEnvironment(
                             Optional.of(network.transportFactory()),
-                            false,
-                            1,
                             existingCluster,
-                            forceNewCluster,
-                            false,
                             identityStores.computeIfAbsent(
                                     peerUrls, _ -> new MemoryIdentityStore()));
             node =
                     Node.start(
-                            config,
-                            settings,
-                            log,
+                            config, environment, log,
                             state,
                             metrics,
                             new NodeListener() {

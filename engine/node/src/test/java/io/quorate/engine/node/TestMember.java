@@ -1,8 +1,14 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
@@ -70,7 +76,7 @@ public final class TestMember implements AutoCloseable {
         node =
                 Node.start(
                         config,
-                        ClusterSettings.STANDALONE,
+                        ClusterEnvironment.STANDALONE,
                         log,
                         store,
                         metrics,
@@ -84,38 +90,12 @@ public final class TestMember implements AutoCloseable {
     }
 
     public static NodeConfig configWithSnapshotCount(long snapshotCount, long catchUpEntries) {
-        return new NodeConfig(
-                CONFIG.name(),
-                CONFIG.clientUrls(),
-                CONFIG.peerUrls(),
-                CONFIG.initialCluster(),
-                CONFIG.clusterToken(),
-                snapshotCount,
-                catchUpEntries,
-                CONFIG.maxLogBytes(),
-                CONFIG.tick(),
-                CONFIG.electionTicks(),
-                CONFIG.maxRequestBytes(),
-                CONFIG.preVote(),
-                CONFIG.leaseCheckpoint());
+        return CONFIG.with(SNAPSHOT_COUNT, snapshotCount).with(SNAPSHOT_CATCHUP_ENTRIES, catchUpEntries).with(MemoryBudget.ofMaxHeap());
     }
 
     public static NodeConfig memberConfig(
             String name, Map<String, List<String>> initialCluster, String token) {
-        return new NodeConfig(
-                name,
-                CONFIG.clientUrls(),
-                initialCluster.getOrDefault(name, List.of()),
-                initialCluster,
-                token,
-                CONFIG.snapshotCount(),
-                CONFIG.catchUpEntries(),
-                CONFIG.maxLogBytes(),
-                CONFIG.tick(),
-                CONFIG.electionTicks(),
-                CONFIG.maxRequestBytes(),
-                CONFIG.preVote(),
-                CONFIG.leaseCheckpoint());
+        return NodeConfig.of(CONFIG.settings().with(NAME, name).with(INITIAL_CLUSTER_TOKEN, token), initialCluster.getOrDefault(name, List.of()), initialCluster);
     }
 
     /** Waits until the member is ready to serve clients. */

@@ -1,28 +1,15 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.MemberUrl;
-import io.quorate.api.common.RotatingFile;
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.server.config.Admission;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Audit;
-import io.quorate.engine.server.config.ServerConfig.Auth;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.HostOptions;
-import io.quorate.engine.server.config.ServerConfig.Http;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Policies;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Security;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Tests audit logging to a file and to a third-party plugin. */
@@ -46,40 +32,7 @@ class AuditTest {
     @TempDir Path directory;
 
     private ServerConfig config(Path file, Map<String, String> settings) {
-        List<MemberUrl> ephemeralPortUrls = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> advertisedUrls = MemberUrl.parseList("http://127.0.0.1:2380");
-        return new ServerConfig(
-                "a",
-                directory.resolve("data"),
-                Optional.empty(),
-                new Addresses(
-                        ephemeralPortUrls,
-                        ephemeralPortUrls,
-                        List.of(),
-                        advertisedUrls,
-                        advertisedUrls),
-                new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
-                Raft.DEFAULT,
-                Limits.DEFAULT,
-                MaintenanceConfig.DEFAULT,
-                new Storage("file", "file", Map.of(), Optional.of(directory.resolve("plugins"))),
-                Cluster.DEFAULT,
-                Http.DEFAULT,
-                Security.NONE,
-                Auth.DEFAULT,
-                HostOptions.DEFAULT,
-                new Policies(
-                        new Audit(
-                                false,
-                                Optional.of(file),
-                                RotatingFile.RotationConfig.parse("{}"),
-                                Optional.of("acme"),
-                                settings),
-                        List.of(),
-                        Admission.NONE,
-                        Optional.empty()),
-                Optional.empty(),
-                List.of());
+return TestConfigs.withOptions(TestConfigs.singleMember(directory.resolve("data"), "file"), AUDIT_SETTING, "acme", settings).with(PLUGINS_DIR, directory.resolve("plugins")).with(AUDIT_LOG, file).with(AUDIT_PLUGIN, "acme");
     }
 
     @Test

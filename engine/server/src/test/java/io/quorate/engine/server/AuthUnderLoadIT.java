@@ -1,5 +1,15 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -30,17 +40,6 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.engine.auth.TokenConfig;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Auth;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.Http;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
@@ -58,7 +57,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -93,8 +91,7 @@ class AuthUnderLoadIT {
     private static final int WRITES_BETWEEN_RESTARTS = 2000;
 
     /** Checkpoints so often that a restarted member needs a snapshot from the leader. */
-    private static final Raft FREQUENT_CHECKPOINTS =
-            new Raft(300, 50, Duration.ofMillis(100), Duration.ofSeconds(1), true, true);
+    
 
     private static final Map<String, String> STORAGE_PLUGIN_BY_MEMBER =
             new TreeMap<>(Map.of("a", "file", "b", "xodus", "c", "file"));
@@ -209,25 +206,7 @@ class AuthUnderLoadIT {
         servers.put(
                 name,
                 EtcdServer.start(
-                        new ServerConfig(
-                                name,
-                                directory.resolve(name),
-                                Optional.empty(),
-                                new Addresses(
-                                        peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
-                                new Bootstrap(String.join(",", pairs), false, "t"),
-                                FREQUENT_CHECKPOINTS,
-                                Limits.DEFAULT,
-                                MaintenanceConfig.DEFAULT,
-                                Storage.of(STORAGE_PLUGIN_BY_MEMBER.get(name)),
-                                Cluster.DEFAULT,
-                                Http.DEFAULT,
-                                ServerConfig.Security.NONE,
-                                new Auth(TokenConfig.DEFAULT, 4),
-                                ServerConfig.HostOptions.DEFAULT,
-                                ServerConfig.Policies.DEFAULT,
-                                Optional.empty(),
-                                List.of())));
+                        TestConfigs.singleMember(directory.resolve(name), STORAGE_PLUGIN_BY_MEMBER.get(name)).with(NAME, name).with(LISTEN_PEER_URLS, peerUrls).with(INITIAL_ADVERTISE_PEER_URLS, peerUrls).with(LISTEN_CLIENT_URLS, clientUrls).with(ADVERTISE_CLIENT_URLS, clientUrls).with(INITIAL_CLUSTER, String.join(",", pairs)).with(SNAPSHOT_COUNT, 300).with(SNAPSHOT_CATCHUP_ENTRIES, 50).with(FEATURE_GATES, "LeaseCheckpoint=true").with(BCRYPT_COST, 4)));
     }
 
     private void restart(String name) throws Exception {

@@ -1,5 +1,7 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,17 +12,15 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.MemberUpdateRequest;
 import io.quorate.api.proto.RangeRequest;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.Stores;
@@ -100,9 +100,9 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void memberThatLostItsDataCannotBootstrapAgain() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         servers.get(2).close();
-        String message = startError(config("c", "new-data-dir", false, Cluster.DEFAULT));
+        String message = startError(config("c", "new-data-dir", false));
         assertTrue(message.contains(" has already been bootstrapped; "), message);
-        assertEquals(message, startError(config("c", "new-data-dir", true, Cluster.DEFAULT)));
+        assertEquals(message, startError(config("c", "new-data-dir", true)));
 
         put(servers.get(0), "key", "value");
         String removedId = argumentOf("etcdctl member remove (\\w+)", message);
@@ -120,8 +120,8 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         servers.forEach(EtcdServer::close);
         List<EtcdServer> emptyServers =
                 List.of(
-                        start(config("a", "empty-a", false, Cluster.DEFAULT)),
-                        start(config("b", "empty-b", false, Cluster.DEFAULT)));
+                        start(config("a", "empty-a", false)),
+                        start(config("b", "empty-b", false)));
         for (EtcdServer server : emptyServers) server.ready().get(60, TimeUnit.SECONDS);
         put(emptyServers.get(0), "key", "other");
         assertEquals("other", get(emptyServers.get(1), "key"));
@@ -131,7 +131,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         EtcdServer intact =
                 start(
                         CorruptMemberIT.withCorruptCheck(
-                                config("c", "c", false, Cluster.DEFAULT), check));
+                                config("c", "c", false), check));
         String message = "";
         for (EtcdServer server : emptyServers) {
             message =
@@ -146,8 +146,8 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         intact.close();
 
         assertTrue(message.contains("--force-new-cluster"), message);
-        var forced = new Cluster(transport, Map.of(), true, 1, true, true);
-        EtcdServer survivor = start(config("c", "c", false, forced));
+        
+        EtcdServer survivor = start(config("c", "c", false).with(FORCE_NEW_CLUSTER, true));
         survivor.ready().get(60, TimeUnit.SECONDS);
         peerUrlsByName.remove("a");
         assertEquals("acknowledged", get(addAsAdvised(List.of(survivor), message), "key"));
@@ -159,10 +159,10 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void emptyFounderStopsAlsoIfItsClusterHasReplacedIt(String transportName) throws Exception {
         transport = transportName;
         EtcdServer founder = bootstrap("a").getFirst();
-        ServerConfig emptyFounder = config("a", "empty-a", false, Cluster.DEFAULT);
+        ServerConfig emptyFounder = config("a", "empty-a", false);
         String joinerUrl = reservePeerUrl("b").toString();
         retryChange(() -> addMember(founder, joinerUrl));
-        EtcdServer joiner = start(config("b", "b", true, Cluster.DEFAULT));
+        EtcdServer joiner = start(config("b", "b", true));
         joiner.ready().get(60, TimeUnit.SECONDS);
         retryChange(() -> removeMember(joiner, founder.node().memberId()));
         founder.terminated().get(60, TimeUnit.SECONDS);
@@ -179,7 +179,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         // A linearizable read, so that whichever peer the new member asks knows of it.
         servers.stream().skip(1).forEach(this::members);
         String name = argumentOf("etcdctl member add (\\w+)", message);
-        EtcdServer replacement = start(config(name, "replacement", true, Cluster.DEFAULT));
+        EtcdServer replacement = start(config(name, "replacement", true));
         replacement.ready().get(60, TimeUnit.SECONDS);
         return replacement;
     }
@@ -208,7 +208,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                                 .toList());
         for (String name : List.of("a", "b", "c")) {
             writeIdentityOnly(
-                    config(name, name, false, Cluster.DEFAULT), clusterId, urls.get(name));
+                    config(name, name, false), clusterId, urls.get(name));
         }
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
@@ -216,8 +216,8 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         MemberUrl url = reservePeerUrl("d");
         retryChange(() -> addMember(servers.get(0), url.text()));
         long id = memberWithPeerUrl(url.text(), servers.get(0)).getID();
-        writeIdentityOnly(config("d", "d", true, Cluster.DEFAULT), new LogIdentity(clusterId, id));
-        EtcdServer joinedMember = start(config("d", "d", true, Cluster.DEFAULT));
+        writeIdentityOnly(config("d", "d", true), new LogIdentity(clusterId, id));
+        EtcdServer joinedMember = start(config("d", "d", true));
         joinedMember.ready().get(60, TimeUnit.SECONDS);
         assertEquals(id, joinedMember.node().memberId());
         assertEquals("value", get(joinedMember, "key"));
@@ -231,7 +231,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         long id = memberWithPeerUrl(url.text(), first).getID();
         // The command line of the first start names a member that has since been removed.
         reservePeerUrl("removed");
-        ServerConfig joinerConfig = config("b", "b", true, Cluster.DEFAULT);
+        ServerConfig joinerConfig = config("b", "b", true);
         writeIdentityOnly(joinerConfig, new LogIdentity(first.node().clusterId(), id));
         start(joinerConfig).ready().get(60, TimeUnit.SECONDS);
     }
@@ -245,10 +245,10 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                 new LogIdentity(
                         first.node().clusterId(), memberWithPeerUrl(url.text(), first).getID());
         first.close();
-        ServerConfig joinerConfig = config("b", "b", true, Cluster.DEFAULT);
+        ServerConfig joinerConfig = config("b", "b", true);
         writeIdentityOnly(joinerConfig, identity);
         EtcdServer joinedMember = start(joinerConfig);
-        start(config("a", "a", false, Cluster.DEFAULT));
+        start(config("a", "a", false));
         joinedMember.ready().get(60, TimeUnit.SECONDS);
     }
 
@@ -257,7 +257,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         EtcdServer first = bootstrap("a").getFirst();
         MemberUrl url = reservePeerUrl("b");
         retryChange(() -> addLearner(first, url.text()));
-        ServerConfig learnerConfig = config("b", "b", true, Cluster.DEFAULT);
+        ServerConfig learnerConfig = config("b", "b", true);
         try (EtcdServer joinedMember = start(learnerConfig)) {
             joinedMember.ready().get(60, TimeUnit.SECONDS);
         }
@@ -268,7 +268,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                         .build();
         retryChange(() -> clusterStub(first).memberUpdate(update));
         first.close();
-        start(config("a", "a", false, Cluster.DEFAULT)).ready().get(60, TimeUnit.SECONDS);
+        start(config("a", "a", false)).ready().get(60, TimeUnit.SECONDS);
         start(learnerConfig).ready().get(60, TimeUnit.SECONDS);
     }
 
@@ -308,21 +308,11 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         Logger logger = Logger.getLogger("io.quorate.engine.node");
         logger.addHandler(handler);
         try {
-            ServerConfig defaults = config("c", "other", false, Cluster.DEFAULT);
-            String initialCluster = defaults.bootstrap().initialCluster();
+            ServerConfig defaults = config("c", "other", false);
+            
             EtcdServer otherClusterMember =
                     start(
-                            new ServerConfig(
-                                    defaults.name(),
-                                    defaults.dataDir(),
-                                    defaults.walDir(),
-                                    defaults.addresses(),
-                                    new Bootstrap(initialCluster, false, "another-token"),
-                                    defaults.raft(),
-                                    defaults.limits(),
-                                    defaults.maintenance(),
-                                    defaults.storage(),
-                                    defaults.cluster()));
+                            defaults.with(INITIAL_CLUSTER_TOKEN, "another-token"));
             await(() ->
                     messages.contains("request cluster ID mismatch")
                             && messages.contains(
@@ -358,14 +348,14 @@ final class ClusterBootstrapIT extends ClusterTestBase {
     void joinFailsIfPeersAreUnreachableOrMembershipDiffers() throws Exception {
         reservePeerUrl("a");
         reservePeerUrl("d");
-        String unreachableError = startError(config("d", "d", true, Cluster.DEFAULT));
+        String unreachableError = startError(config("d", "d", true));
         assertTrue(
                 unreachableError.startsWith("cannot fetch cluster info from peer urls"),
                 unreachableError);
         peerUrlsByName.remove("d");
         bootstrap("a");
         reservePeerUrl("d");
-        String notAddedError = startError(config("d", "d", true, Cluster.DEFAULT));
+        String notAddedError = startError(config("d", "d", true));
         assertTrue(notAddedError.endsWith("member count is unequal"), notAddedError);
     }
 }

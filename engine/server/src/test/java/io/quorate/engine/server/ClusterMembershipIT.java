@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,14 +30,12 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.StatusRequest;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -73,7 +72,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                                                 .addPeerURLs("http://127.0.0.1:1")
                                                 .setIsLearner(true)
                                                 .build()));
-        EtcdServer second = start(config("b", "b", true, Cluster.DEFAULT));
+        EtcdServer second = start(config("b", "b", true));
         second.ready().get(60, TimeUnit.SECONDS);
         assertTrue(second.node().status().learner());
         assertLearnerRestrictions(second);
@@ -107,7 +106,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         put(first, "key", "alone");
         // Restarted on its old data, the member learns of its removal again and shuts down
         // gracefully.
-        EtcdServer restartedMember = start(config("b", "b", true, Cluster.DEFAULT));
+        EtcdServer restartedMember = start(config("b", "b", true));
         restartedMember.terminated().get(60, TimeUnit.SECONDS);
     }
 
@@ -143,7 +142,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 LEARNER_NOT_READY_ERROR,
                 Status.Code.FAILED_PRECONDITION,
                 () -> clusterStub(survivor).memberPromote(promotion));
-        EtcdServer joinedMember = start(config("d", "d", true, Cluster.DEFAULT));
+        EtcdServer joinedMember = start(config("d", "d", true));
         joinedMember.ready().get(60, TimeUnit.SECONDS);
         retryChange(() -> clusterStub(survivor).memberPromote(promotion));
 
@@ -151,11 +150,11 @@ final class ClusterMembershipIT extends ClusterTestBase {
         MemberRemoveRequest removal = MemberRemoveRequest.newBuilder().setID(removedId).build();
         retryChange(() -> clusterStub(survivor).memberRemove(removal));
         leader.terminated().get(60, TimeUnit.SECONDS);
-        EtcdServer restartedRemovedMember = start(config(name, name, false, Cluster.DEFAULT));
+        EtcdServer restartedRemovedMember = start(config(name, name, false));
         restartedRemovedMember.terminated().get(60, TimeUnit.SECONDS);
 
         retryChange(() -> addMember(survivor, peerUrlsByName.get(name).text()));
-        EtcdServer replacement = start(config(name, "new-data-dir", true, Cluster.DEFAULT));
+        EtcdServer replacement = start(config(name, "new-data-dir", true));
         replacement.ready().get(60, TimeUnit.SECONDS);
         stopped.set(true);
         int writeCount = writer.get(60, TimeUnit.SECONDS);
@@ -272,7 +271,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         MemberUrl url = reservePeerUrl("d");
         retryChange(() -> addLearner(follower, url.text()));
         long id = memberWithPeerUrl(url.text(), follower).getID();
-        EtcdServer learner = start(config("d", "d", true, Cluster.DEFAULT));
+        EtcdServer learner = start(config("d", "d", true));
         learner.ready().get(60, TimeUnit.SECONDS);
         AuthGrpc.AuthBlockingStub auth =
                 AuthGrpc.newBlockingStub(channel(follower)).withDeadlineAfter(60, TimeUnit.SECONDS);
@@ -349,8 +348,8 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 Status.Code.FAILED_PRECONDITION,
                 () -> addLearner(first, "http://127.0.0.1:2"));
         first.close();
-        Cluster twoLearnerConfig = new Cluster(transport, Map.of(), true, 2, false, true);
-        EtcdServer restartedMember = start(config("a", "a", false, twoLearnerConfig));
+        
+        EtcdServer restartedMember = start(config("a", "a", false).with(MAX_LEARNERS, 2));
         restartedMember.ready().get(60, TimeUnit.SECONDS);
         retryChange(() -> addLearner(restartedMember, "http://127.0.0.1:2"));
         assertRejected(

@@ -1,5 +1,9 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,14 +23,7 @@ import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.MemberRemoveRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
-import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -37,11 +34,9 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -52,8 +47,7 @@ import java.util.function.Supplier;
 /** Base class for tests of in-process members that communicate over real sockets. */
 @Timeout(180)
 public abstract class ClusterTestBase {
-    private static final Raft FAST_RAFT =
-            new Raft(10_000, 5_000, Duration.ofMillis(50), Duration.ofSeconds(1), true, true);
+    
 
     static final String LEARNER_NOT_READY_ERROR =
             "etcdserver: can only promote a learner member which is in sync with leader";
@@ -72,7 +66,7 @@ public abstract class ClusterTestBase {
 
     public final Map<String, MemberUrl> peerUrlsByName =
             new TreeMap<>(); // includes members that have not started yet
-    public String transport = Cluster.DEFAULT_TRANSPORT;
+    public String transport = ServerConfig.DEFAULT.get(TRANSPORT);
     public final List<AutoCloseable> resources =
             new ArrayList<>(); // closed after the test, in reverse order
 
@@ -156,7 +150,7 @@ public abstract class ClusterTestBase {
     public List<EtcdServer> bootstrap(String... names) throws Exception {
         for (String name : names) if (!peerUrlsByName.containsKey(name)) reservePeerUrl(name);
         List<EtcdServer> servers = new ArrayList<>();
-        for (String name : names) servers.add(start(config(name, name, false, Cluster.DEFAULT)));
+        for (String name : names) servers.add(start(config(name, name, false)));
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
         // A ready member has published its name, but the others may not have applied that yet.
         await(() ->
@@ -179,33 +173,10 @@ public abstract class ClusterTestBase {
     }
 
     public ServerConfig config(
-            String name, String dataDirName, boolean joinExisting, Cluster cluster) {
-        List<String> initialClusterEntries = new ArrayList<>();
-        peerUrlsByName.forEach((member, url) -> initialClusterEntries.add(member + "=" + url));
-        List<MemberUrl> peerUrls = List.of(peerUrlsByName.get(name));
-        List<MemberUrl> clientUrls = MemberUrl.parseList("http://127.0.0.1:0");
-        return new ServerConfig(
-                name,
-                directory.resolve(dataDirName),
-                Optional.empty(),
-                new Addresses(peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
-                new Bootstrap(String.join(",", initialClusterEntries), joinExisting, "t"),
-                FAST_RAFT,
-                Limits.DEFAULT,
-                MaintenanceConfig.DEFAULT,
-                Storage.of("file"),
-                withTransport(transport, cluster));
+            String name, String dataDirName, boolean joinExisting) {
+return TestConfigs.member(name, directory.resolve(dataDirName), peerUrlsByName).with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new").with(HEARTBEAT_INTERVAL, 50).with(FEATURE_GATES, "LeaseCheckpoint=true").with(TRANSPORT, transport);
     }
 
-    private static Cluster withTransport(String transport, Cluster cluster) {
-        return new Cluster(
-                transport,
-                cluster.settings(),
-                cluster.strictReconfigCheck(),
-                cluster.maxLearners(),
-                cluster.forceNewCluster(),
-                cluster.electionTickAdvance());
-    }
 
     public ManagedChannel channel(EtcdServer server) {
         MemberUrl url = server.clientUrls().getFirst();

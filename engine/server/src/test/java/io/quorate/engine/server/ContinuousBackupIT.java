@@ -1,5 +1,10 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,7 +16,6 @@ import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.server.config.BackupConfig;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -34,8 +38,7 @@ import java.util.concurrent.TimeUnit;
 @Tag("ci")
 class ContinuousBackupIT extends ClusterTestBase {
     /** Compacts the log after every 20 entries, and keeps none for followers. */
-    private static final ServerConfig.Raft EAGER_COMPACTION =
-            new ServerConfig.Raft(1, 0, Duration.ofMillis(50), Duration.ofMillis(500), true, true);
+    
 
     @Test
     void logIsRetainedThroughAnOutageAndARestartAndTheTailIsUploadedOnStop() throws Exception {
@@ -74,34 +77,12 @@ class ContinuousBackupIT extends ClusterTestBase {
     }
 
     private EtcdServer startWithBackup(Path backups) throws Exception {
-        ServerConfig base = config("a", "a", false, ServerConfig.Cluster.DEFAULT);
+        ServerConfig base = config("a", "a", false);
         var policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
-        var backup =
-                new BackupConfig(
-                        "file://" + backups,
-                        Map.of("file", Map.of("min-free-bytes", "0")),
-                        policy,
-                        NodeConfig.DEFAULT_MAX_LOG_BYTES);
+        
         EtcdServer server =
                 start(
-                        new ServerConfig(
-                                base.name(),
-                                base.dataDir(),
-                                base.walDir(),
-                                base.addresses(),
-                                base.bootstrap(),
-                                EAGER_COMPACTION,
-                                base.limits(),
-                                base.maintenance(),
-                                base.storage(),
-                                base.cluster(),
-                                base.http(),
-                                base.security(),
-                                base.auth(),
-                                base.hostOptions(),
-                                base.policies(),
-                                Optional.of(backup),
-                                base.features()));
+                        base.with(SNAPSHOT_COUNT, 1).with(SNAPSHOT_CATCHUP_ENTRIES, 0).with(ELECTION_TIMEOUT, 500).with(BACKUP_URL, "file://" + backups).with(BACKUP_SETTING, "file.min-free-bytes=0"));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

@@ -1,13 +1,14 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.FeatureSettings.CORRUPT_CHECK_TIME;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.api.common.GoDurations;
+import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
 import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -50,7 +51,7 @@ final class CorruptMemberIT extends ClusterTestBase {
                         () ->
                                 start(
                                         withCorruptCheck(
-                                                config("c", "c", false, Cluster.DEFAULT),
+                                                config("c", "c", false),
                                                 new CorruptCheck(
                                                         true, Duration.ZERO, Duration.ZERO))));
         assertTrue(
@@ -73,7 +74,7 @@ final class CorruptMemberIT extends ClusterTestBase {
             servers.add(
                     start(
                             withCorruptCheck(
-                                    config(name, name, false, Cluster.DEFAULT), frequentCheck)));
+                                    config(name, name, false), frequentCheck)));
         }
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
         put(servers.get(0), "key", "value");
@@ -81,7 +82,7 @@ final class CorruptMemberIT extends ClusterTestBase {
         long corruptId = servers.get(2).node().memberId();
         servers.get(2).close();
         corruptValue(directory.resolve("c"));
-        start(withCorruptCheck(config("c", "c", false, Cluster.DEFAULT), frequentCheck));
+        start(withCorruptCheck(config("c", "c", false), frequentCheck));
         Alarm corruptAlarm = new Alarm(corruptId, Alarm.CORRUPT);
         await(() -> servers.get(0).node().state().alarms().contains(corruptAlarm));
         assertEquals(Set.of(corruptAlarm), Set.copyOf(servers.get(0).node().state().alarms()));
@@ -107,22 +108,6 @@ final class CorruptMemberIT extends ClusterTestBase {
     }
 
     static ServerConfig withCorruptCheck(ServerConfig config, CorruptCheck check) {
-        MaintenanceConfig defaults = config.maintenance();
-        return new ServerConfig(
-                config.name(),
-                config.dataDir(),
-                config.walDir(),
-                config.addresses(),
-                config.bootstrap(),
-                config.raft(),
-                config.limits(),
-                new MaintenanceConfig(
-                        defaults.quotaBytes(),
-                        defaults.autoCompaction(),
-                        check,
-                        defaults.compactionThrottle(),
-                        defaults.slowApplyThreshold()),
-                config.storage(),
-                config.cluster());
+return config.with(FEATURE_GATES, "InitialCorruptCheck=" + check.initial()).with(CORRUPT_CHECK_TIME, GoDurations.format(check.period()));
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,18 +11,13 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,7 +34,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Handler;
@@ -49,8 +45,6 @@ import java.util.logging.Logger;
 @Tag("ci")
 class EtcdServerIT {
     private static final List<MemberUrl> ANY_PORT = MemberUrl.parseList("http://127.0.0.1:0");
-    private static final List<MemberUrl> ADVERTISED_URLS =
-            MemberUrl.parseList("http://127.0.0.1:2380");
 
     @TempDir Path directory;
 
@@ -175,9 +169,7 @@ class EtcdServerIT {
     @Tag("EX-04")
     void initialClusterWithoutLocalMemberFailsBeforeAnyWrite() {
         ServerConfig config =
-                withBootstrap(
-                        config("file", ANY_PORT),
-                        new Bootstrap("b=http://127.0.0.1:2380", false, "t"));
+                config("file", ANY_PORT).with(INITIAL_CLUSTER, "b=http://127.0.0.1:2380");
         assertEquals(
                 "couldn't find local name \"a\" in the initial cluster configuration",
                 startError(config));
@@ -240,41 +232,11 @@ class EtcdServerIT {
     }
 
     private ServerConfig config(String storagePlugin, List<MemberUrl> clientUrls) {
-        return config(directory.resolve("data"), storagePlugin, clientUrls);
+        return TestConfigs.singleMember(directory.resolve("data"), storagePlugin).with(LISTEN_CLIENT_URLS, clientUrls);
     }
 
-    /**
-     * Returns the configuration of member "a", which listens on ephemeral ports and advertises a
-     * fixed URL.
-     */
-    static ServerConfig config(Path dataDir, String storagePlugin) {
-        return config(dataDir, storagePlugin, ANY_PORT);
-    }
 
-    private static ServerConfig config(
-            Path dataDir, String storagePlugin, List<MemberUrl> clientUrls) {
-        return new ServerConfig(
-                "a",
-                dataDir,
-                Optional.empty(),
-                new Addresses(ANY_PORT, clientUrls, List.of(), ADVERTISED_URLS, ADVERTISED_URLS),
-                new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
-                Raft.DEFAULT,
-                Limits.DEFAULT,
-                Storage.of(storagePlugin));
-    }
 
-    private static ServerConfig withBootstrap(ServerConfig config, Bootstrap bootstrap) {
-        return new ServerConfig(
-                config.name(),
-                config.dataDir(),
-                config.walDir(),
-                config.addresses(),
-                bootstrap,
-                config.raft(),
-                config.limits(),
-                config.storage());
-    }
 
     private static String startError(ServerConfig config) {
         return assertThrows(ConfigException.class, () -> EtcdServer.start(config)).getMessage();

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,12 +22,6 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -48,23 +42,9 @@ final class JavaClientIT {
     @TempDir Path directory;
 
     private EtcdServer start(List<MemberUrl> clientUrls) throws Exception {
-        List<MemberUrl> peerUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         EtcdServer server =
                 EtcdServer.start(
-                        new ServerConfig(
-                                "a",
-                                directory.resolve("data"),
-                                Optional.empty(),
-                                new Addresses(
-                                        MemberUrl.parseList("http://127.0.0.1:0"),
-                                        clientUrls,
-                                        List.of(),
-                                        peerUrls,
-                                        peerUrls),
-                                new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
-                                Raft.DEFAULT,
-                                Limits.DEFAULT,
-                                Storage.of("file")));
+                        TestConfigs.singleMember(directory.resolve("data"), "file").with(LISTEN_CLIENT_URLS, clientUrls));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

@@ -1,5 +1,7 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+
 import com.google.protobuf.ByteString;
 
 import io.grpc.ManagedChannel;
@@ -43,18 +45,10 @@ public final class LiveMember implements AutoCloseable {
 
     public LiveMember(MemberLayout layout, ServerConfig.Storage storage) throws Exception {
         this.dataDir = layout.dataDir();
-        ServerConfig defaults = EtcdServerIT.config(dataDir, storage.state());
+        ServerConfig defaults = TestConfigs.singleMember(dataDir, storage.state());
         server =
                 EtcdServer.start(
-                        new ServerConfig(
-                                defaults.name(),
-                                dataDir,
-                                layout.configuredWalDir(),
-                                defaults.addresses(),
-                                defaults.bootstrap(),
-                                defaults.raft(),
-                                defaults.limits(),
-                                storage));
+                        TestConfigs.withStorage(defaults, storage).with(WAL_DIR, layout.configuredWalDir().map(Path::toString).orElse("")));
         server.ready().get(60, TimeUnit.SECONDS);
         channel =
                 NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())

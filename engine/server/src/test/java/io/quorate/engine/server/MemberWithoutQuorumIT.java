@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,9 +12,6 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.PutResponse;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,7 +35,7 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         MemberUrl metricsUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
         EtcdServer first =
-                start(withMetricsUrl(config("a", "a", false, Cluster.DEFAULT), metricsUrl));
+                start(config("a", "a", false).with(LISTEN_METRICS_URLS, metricsUrl));
         Future<PutResponse> pendingPut = startPut(first);
 
         assertTrue(httpGet(metricsUrl, "/metrics").contains("etcd_server_has_leader 0"));
@@ -45,14 +43,14 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
         assertEquals(503, httpStatus(metricsUrl, "/health"));
         assertFalse(pendingPut.isDone());
 
-        start(config("b", "b", false, Cluster.DEFAULT));
+        start(config("b", "b", false));
         assertEquals(2, pendingPut.get(60, TimeUnit.SECONDS).getHeader().getRevision());
     }
 
     @Test
     void waitingRequestsFailWhenMemberStops() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
-        EtcdServer first = start(config("a", "a", false, Cluster.DEFAULT));
+        EtcdServer first = start(config("a", "a", false));
         Future<PutResponse> pendingPut = startPut(first);
         first.close();
         assertThrows(ExecutionException.class, () -> pendingPut.get(60, TimeUnit.SECONDS));
@@ -68,23 +66,4 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
                 .getResponseCode();
     }
 
-    private static ServerConfig withMetricsUrl(ServerConfig config, MemberUrl metricsUrl) {
-        Addresses addresses = config.addresses();
-        return new ServerConfig(
-                config.name(),
-                config.dataDir(),
-                config.walDir(),
-                new Addresses(
-                        addresses.listenPeer(),
-                        addresses.listenClient(),
-                        List.of(metricsUrl),
-                        addresses.advertisePeer(),
-                        addresses.advertiseClient()),
-                config.bootstrap(),
-                config.raft(),
-                config.limits(),
-                config.maintenance(),
-                config.storage(),
-                config.cluster());
-    }
 }

@@ -1,5 +1,7 @@
 package io.quorate.cli.flag;
 
+import io.quorate.api.common.FlagSpec;
+
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,5 +1,6 @@
 package io.quorate.cli.flag;
 
+import io.quorate.api.common.FlagSpec;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;

@@ -4,11 +4,11 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.etcd.config.ServerConfigFactory;
 import io.quorate.etcd.flags.CommandLine;
-import io.quorate.etcd.flags.ParsedFlags;
 import io.quorate.etcd.logging.JulConfig;
 import io.quorate.etcd.logging.Log;
 
@@ -95,7 +95,7 @@ public final class AotWarmup {
                         "--listen-peer-urls=" + member.peerUrl,
                         "--initial-advertise-peer-urls=" + member.peerUrl,
                         "--initial-cluster=" + initialCluster);
-        ParsedFlags values = CommandLine.parse(flags).values();
+        Configuration values = CommandLine.parse(flags).values();
         return ServerConfigFactory.build(values, false, Optional.empty(), Log.process());
     }
 

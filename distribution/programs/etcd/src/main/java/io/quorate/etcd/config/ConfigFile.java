@@ -1,13 +1,19 @@
 package io.quorate.etcd.config;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_FALLBACK;
+import static io.quorate.engine.node.settings.ClusteringSettings.V2_DEPRECATION;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
+
 import io.quorate.api.common.ClosestMatch;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.etcd.flags.ParsedFlags;
-import io.quorate.etcd.flags.ServerFlag;
-import io.quorate.etcd.flags.ServerFlag.Type;
-import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.node.settings.SettingType;
 import io.quorate.etcd.format.FileErrors;
 import io.quorate.etcd.logging.Log;
 
@@ -34,7 +40,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Reads the configuration file, which is YAML or JSON. Keys are flag names, except that TLS,
@@ -46,22 +51,16 @@ public final class ConfigFile {
      * Maps the dotted path of a nested key to its flag. These flags are not valid as top-level
      * keys.
      */
-    private static final Map<String, String> FLAG_BY_NESTED_KEY = buildFlagByNestedKey();
+    private static final Map<String, Setting<?>> FLAG_BY_NESTED_KEY = buildFlagByNestedKey();
 
-    private static final Set<String> COMMAND_LINE_ONLY_FLAGS =
-            Set.of(
-                    "config-file",
-                    "version",
-                    "discovery-fallback",
-                    "raft-read-timeout",
-                    "raft-write-timeout");
+    
 
     private static final int MAX_DEPTH = 100;
 
     private final Path path;
     private final Log log;
-    private final ParsedFlags values = new ParsedFlags();
     private final Map<String, Integer> lineByKey = new HashMap<>();
+    private Configuration values = Configuration.DEFAULT;
 
     private ConfigFile(Path path, Log log) {
         this.path = path;
@@ -74,7 +73,7 @@ public final class ConfigFile {
      * @throws ConfigException if the file is unreadable or invalid; the message names the line and
      *     the key
      */
-    public static ParsedFlags read(Path path, Log log) {
+    public static Configuration read(Path path, Log log) {
         ConfigFile configFile = new ConfigFile(path, log);
         Optional<Node> root = configFile.parseYaml();
         if (root.isPresent() && !isNull(root.get())) {
@@ -156,7 +155,7 @@ public final class ConfigFile {
             } else if (isBlockKey(lowerCaseKey)) {
                 if (!isNull(value)) throw typeMismatch(key, value, "a block of keys");
             } else {
-                Optional<ServerFlag> flag = findFlag(lowerCaseKey);
+                Optional<Setting<?>> flag = findFlag(lowerCaseKey);
                 if (flag.isEmpty()) warnUnknownKey(key, entry.getKeyNode());
                 if (flag.isPresent() && !isNull(value)) setFlag(flag.get(), lowerCaseKey, value);
             }
@@ -171,16 +170,16 @@ public final class ConfigFile {
         return FLAG_BY_NESTED_KEY.keySet().stream().anyMatch(path -> path.startsWith(key + "."));
     }
 
-    private static Optional<ServerFlag> findFlag(String key) {
-        String flagName = FLAG_BY_NESTED_KEY.get(key);
-        if (flagName != null) return Optional.of(ServerFlags.get(flagName));
-        if (FLAG_BY_NESTED_KEY.containsValue(key) || COMMAND_LINE_ONLY_FLAGS.contains(key)) {
-            return Optional.empty();
-        }
-        return ServerFlags.find(key).filter(flag -> flag.type() != Type.IGNORED);
+    private static Optional<Setting<?>> findFlag(String key) {
+        Setting<?> nested = FLAG_BY_NESTED_KEY.get(key);
+        if (nested != null) return Optional.of(nested);
+        return SettingCatalog.find(key)
+                .filter(flag -> !FLAG_BY_NESTED_KEY.containsValue(flag))
+                .filter(flag -> !flag.has(Setting.Trait.COMMAND_LINE_ONLY))
+                .filter(flag -> flag.type() != SettingType.IGNORED);
     }
 
-    private void setFlag(ServerFlag flag, String key, Node value) {
+    private void setFlag(Setting<?> flag, String key, Node value) {
         switch (flag.type()) {
             case BOOL -> setFlag(flag, key, readBoolean(key, value));
             case UNSIGNED, UNSIGNED_32, INTEGER ->
@@ -211,10 +210,10 @@ public final class ConfigFile {
         }
     }
 
-    private void setFlag(ServerFlag flag, String key, String text) {
-        if (text.isEmpty() && flag.type() != Type.STRING) return;
+    private void setFlag(Setting<?> flag, String key, String text) {
+        if (text.isEmpty() && flag.type() != SettingType.STRING) return;
         try {
-            values.set(flag, text);
+            values = values.with(flag, text);
         } catch (InvalidValueException e) {
             throw new ConfigException(
                     switch (flag.type()) {
@@ -252,14 +251,14 @@ public final class ConfigFile {
         throw typeMismatch(key, value, "true or false");
     }
 
-    private String readInteger(ServerFlag flag, String key, Node value) {
+    private String readInteger(Setting<?> flag, String key, Node value) {
         String expectedType =
-                flag.type() == Type.DURATION ? "an integer number of nanoseconds" : "an integer";
+                flag.type() == SettingType.DURATION ? "an integer number of nanoseconds" : "an integer";
         if (!(value instanceof ScalarNode scalar) || !YamlScalar.of(scalar).isInteger()) {
             throw typeMismatch(key, value, expectedType);
         }
         String text = YamlScalar.of(scalar).text();
-        if (text.startsWith("-") && flag.type() != Type.INTEGER) {
+        if (text.startsWith("-") && flag.type() != SettingType.INTEGER) {
             throw typeMismatch(key, value, expectedType + " that is not negative");
         }
         return text;
@@ -272,7 +271,7 @@ public final class ConfigFile {
         return String.join(",", elements);
     }
 
-    private void readSettings(ServerFlag flag, String key, Node value) {
+    private void readSettings(Setting<?> flag, String key, Node value) {
         String expectedType = "a map from plugin name to a map of settings";
         if (!(value instanceof MappingNode plugins)) throw typeMismatch(key, value, expectedType);
         for (NodeTuple plugin : plugins.getValue()) {
@@ -308,10 +307,10 @@ public final class ConfigFile {
     }
 
     private static String redact(String key, String text) {
-        Optional<ServerFlag> flag = findFlag(key);
+        Optional<Setting<?>> flag = findFlag(key);
         // A scalar in place of a map may be a misplaced password.
         boolean isSecret =
-                flag.map(knownFlag -> knownFlag.type() == Type.SETTINGS)
+                flag.map(knownFlag -> knownFlag.type() == SettingType.SETTINGS)
                         .orElse(key.startsWith("discovery-config"));
         return isSecret
                 ? Redaction.MASK
@@ -320,13 +319,13 @@ public final class ConfigFile {
 
     private void warnUnknownKey(String key, Node node) {
         List<String> knownKeys = new ArrayList<>(FLAG_BY_NESTED_KEY.keySet());
-        for (ServerFlag flag : ServerFlags.ALL) {
+        for (Setting<?> flag : SettingCatalog.ALL) {
             if (findFlag(flag.name()).isPresent()) knownKeys.add(flag.name());
         }
         String lowerCaseKey = key.toLowerCase(Locale.ROOT);
         Optional<String> nestedKey =
                 FLAG_BY_NESTED_KEY.entrySet().stream()
-                        .filter(entry -> entry.getValue().equals(lowerCaseKey))
+                        .filter(entry -> entry.getValue().name().equals(lowerCaseKey))
                         .map(Map.Entry::getKey)
                         .findFirst();
         Optional<String> nearestKey =
@@ -374,7 +373,7 @@ public final class ConfigFile {
         return YamlScalar.of((ScalarNode) node).kind().name().toLowerCase(Locale.ROOT);
     }
 
-    private static Map<String, String> buildFlagByNestedKey() {
+    private static Map<String, Setting<?>> buildFlagByNestedKey() {
         Map<String, String> flagsByKey = new HashMap<>();
         for (String key :
                 List.of(
@@ -395,8 +394,7 @@ public final class ConfigFile {
         flagsByKey.put(
                 "peer-transport-security.skip-client-san-verification",
                 "peer-skip-client-san-verification");
-        String skipClientSan = ServerFlags.CLIENT_SKIP_SAN_VERIFICATION.name();
-        flagsByKey.put(skipClientSan, skipClientSan);
+        
         flagsByKey.put("socket-options.reuse-port", "socket-reuse-port");
         flagsByKey.put("socket-options.reuse-address", "socket-reuse-address");
         String discovery = "discovery-config.";
@@ -421,6 +419,9 @@ public final class ConfigFile {
         }
         flagsByKey.put(discovery + "client.auth.username", "discovery-user");
         flagsByKey.put(discovery + "client.auth.password", "discovery-password");
-        return Map.copyOf(flagsByKey);
+        Map<String, Setting<?>> settingsByKey = new HashMap<>();
+        flagsByKey.forEach((key, flag) -> settingsByKey.put(key, SettingCatalog.get(flag)));
+        settingsByKey.put(CLIENT_SKIP_SAN_VERIFICATION.name(), CLIENT_SKIP_SAN_VERIFICATION);
+        return Map.copyOf(settingsByKey);
     }
 }

@@ -1,20 +1,33 @@
 package io.quorate.etcd.config;
 
-import io.quorate.api.http.server.ConfigException;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.cli.system.DistributionConfig.Default;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.PluginOptions;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.node.settings.SettingType;
+import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.etcd.flags.CommandLine;
-import io.quorate.etcd.flags.ParsedFlags;
-import io.quorate.etcd.flags.ServerFlag;
-import io.quorate.etcd.flags.ServerFlags;
 import io.quorate.etcd.logging.Log;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -29,7 +42,7 @@ import java.util.Set;
 public final class DistributionDefaults {
     private static final Set<String> FLAGS_THAT_CANNOT_HAVE_DEFAULT =
             Set.of("config-file", "version");
-    private static final String EXTENSION_URLS_FLAG = "listen-extension-urls";
+    
 
     private DistributionDefaults() {}
 
@@ -63,71 +76,72 @@ public final class DistributionDefaults {
      * Applies and logs the defaults that are not overridden by a flag, an environment variable or
      * the configuration file.
      */
-    public static void apply(DistributionConfig distribution, ParsedFlags values, Log log) {
-        if (distribution.defaults().isEmpty()) return;
-        Set<String> overriddenFlags = new HashSet<>(values.explicitFlagNames());
+    public static Configuration apply(DistributionConfig distribution, Configuration values, Log log) {
+        if (distribution.defaults().isEmpty()) return values;
+        Set<Setting<?>> overriddenFlags = new HashSet<>(values.explicitSettings());
         overriddenFlags.addAll(values.defaultOverrides().keySet());
         overriddenFlags.addAll(DiscoverySelection.conflictingFlags(values));
-        if (!hasServicePlugin(distribution, values)) overriddenFlags.add(EXTENSION_URLS_FLAG);
+        if (!hasServicePlugin(distribution, values)) overriddenFlags.add(LISTEN_EXTENSION_URLS);
         for (Default entry : distribution.defaults()) {
-            if (!isPluginSetting(entry) && !overriddenFlags.contains(entry.flag())) {
-                applyDefault(entry, values, log);
+            if (!isPluginSetting(entry) && !overriddenFlags.contains(SettingCatalog.get(entry.flag()))) {
+                values = applyDefault(entry, values, log);
             }
         }
         // Plugin settings come last, once it is known which plugins are in use.
         for (Default entry : distribution.defaults()) {
             if (isPluginSetting(entry) && isApplicable(entry, values)) {
-                applyDefault(entry, values, log);
-            }
-        }
-    }
+                values = applyDefault(entry, values, log);
+}
+}
+return values;
+}
 
-    private static boolean hasServicePlugin(DistributionConfig distribution, ParsedFlags values) {
-        return values.isSet("service-plugin")
-                ? !values.list("service-plugin").isEmpty()
+    private static boolean hasServicePlugin(DistributionConfig distribution, Configuration values) {
+        return values.isSet(SERVICE_PLUGIN)
+                ? !values.get(SERVICE_PLUGIN).isEmpty()
                 : !distribution.value("service-plugin").orElse("").isEmpty();
     }
 
     private static boolean isPluginSetting(Default entry) {
-        return ServerFlags.get(entry.flag()).type() == ServerFlag.Type.SETTINGS
+        return SettingCatalog.get(entry.flag()).type() == SettingType.SETTINGS
                 && !entry.value().isEmpty();
     }
 
-    private static boolean isApplicable(Default setting, ParsedFlags values) {
+    private static boolean isApplicable(Default setting, Configuration values) {
         String text = setting.value();
         String plugin = text.substring(0, text.indexOf('.'));
         String key = text.substring(plugin.length() + 1, text.indexOf('='));
-        Map<String, String> explicitSettings =
-                values.settings(setting.flag()).getOrDefault(plugin, Map.of());
         return isPluginSelected(plugin, setting.flag(), values)
-                && !explicitSettings.containsKey(key);
+                && values.get(SettingCatalog.get(setting.flag())) instanceof PluginOptions explicit
+                && !explicit.of(plugin).containsKey(key);
     }
 
-    private static boolean isPluginSelected(String plugin, String flag, ParsedFlags values) {
+    private static boolean isPluginSelected(String plugin, String flag, Configuration values) {
         return switch (flag) {
             case "storage-setting" ->
-                    plugin.equals(values.string("storage-log"))
-                            || plugin.equals(values.string("storage-state"))
-                            || plugin.equals(values.string("storage-decorator"));
-            case "authentication-setting" -> values.list("authentication-plugin").contains(plugin);
-            case "transport-setting" -> plugin.equals(values.string("transport"));
-            case "audit-setting" -> plugin.equals(values.string("audit-plugin"));
-            case "service-setting" -> values.list("service-plugin").contains(plugin);
-            case "admission-setting" -> values.list("admission-plugin").contains(plugin);
-            case "backup-setting" -> values.string("backup-url").startsWith(plugin + ":");
-            case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values, "").plugin());
+                    plugin.equals(values.get(STORAGE_LOG))
+                            || plugin.equals(values.get(STORAGE_STATE))
+                            || plugin.equals(values.get(STORAGE_DECORATOR));
+            case "authentication-setting" -> values.get(AUTHENTICATION_PLUGIN).contains(plugin);
+            case "transport-setting" -> plugin.equals(values.get(TRANSPORT));
+            case "audit-setting" -> plugin.equals(values.get(AUDIT_PLUGIN));
+            case "service-setting" -> values.get(SERVICE_PLUGIN).contains(plugin);
+            case "admission-setting" -> values.get(ADMISSION_PLUGIN).contains(plugin);
+            case "backup-setting" -> values.get(BACKUP_URL).startsWith(plugin + ":");
+            case "discovery-setting" -> plugin.equals(DiscoverySelection.of(values).plugin());
             default -> true;
         };
     }
 
-    private static void applyDefault(Default entry, ParsedFlags values, Log log) {
-        ServerFlag flag = ServerFlags.get(entry.flag());
-        values.set(flag, entry.value());
+    private static Configuration applyDefault(Default entry, Configuration values, Log log) {
+        Setting<?> flag = SettingCatalog.get(entry.flag());
+        
         log.info(
                 "using distribution default",
                 "flag-name",
                 flag.name(),
                 "value",
                 flag.redact(entry.value()));
+        return values.with(flag, entry.value());
     }
 }

@@ -1,18 +1,17 @@
 package io.quorate.etcd.config;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Redaction;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.cli.flag.FlagVariables;
-import io.quorate.etcd.flags.ParsedFlags;
-import io.quorate.etcd.flags.ServerFlag;
-import io.quorate.etcd.flags.ServerFlags;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.etcd.logging.Log;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /** Sets flags from {@code ETCD_*} environment variables. */
@@ -22,12 +21,12 @@ public final class EnvironmentVariables {
     private EnvironmentVariables() {}
 
     /**
-     * Sets the flags that are not set on the command line. Empty variables are ignored.
+     * Returns the values with the variables of all other flags added. Empty variables are ignored.
      *
      * @throws ConfigException if a value is invalid for its flag
      * @throws ShadowedVariableException if both a variable and its flag are set
      */
-    public static void apply(Map<String, String> environment, ParsedFlags values, Log log) {
+    public static Configuration apply(Map<String, String> environment, Configuration values, Log log) {
         String version = environment.getOrDefault(VERSION_VARIABLE, "");
         if (!version.isEmpty()) {
             log.warn(
@@ -37,18 +36,24 @@ public final class EnvironmentVariables {
                     "value",
                     version);
         }
-        FlagVariables<ServerFlag> variables =
+        FlagVariables<Setting<?>> variables =
                 FlagVariables.of(
                         environment,
                         "ETCD",
-                        ServerFlags.allIncludingIgnored(),
-                        flag -> values.isSet(flag.name()),
+                        SettingCatalog.ACCEPTED,
+                        values::isSet,
                         Set.of(VERSION_VARIABLE));
         List<String> errors = new ArrayList<>();
-        variables
-                .values()
-                .forEach(
-                        (flag, text) -> trySetFlag(flag, text, values, log).ifPresent(errors::add));
+        for (var variable : variables.values().entrySet()) {
+            String name = variableName(variable.getKey());
+            String redacted = variable.getKey().redact(variable.getValue());
+            try {
+                values = values.with(variable.getKey(), variable.getValue());
+                log.info("recognized and used environment variable", "variable-name", name, "variable-value", redacted);
+            } catch (InvalidValueException e) {
+                errors.add("invalid value \"" + redacted + "\" for " + name + ": " + e.getMessage());
+            }
+        }
         variables
                 .unknownVariables()
                 // The value may be a password under a misspelled name.
@@ -63,29 +68,12 @@ public final class EnvironmentVariables {
                     throw new ShadowedVariableException(name);
                 });
         if (!errors.isEmpty()) throw new ConfigException(errors.getLast());
+        return values;
     }
 
-    /** Sets a flag. Returns an error message if the value is invalid, otherwise empty. */
-    private static Optional<String> trySetFlag(
-            ServerFlag flag, String text, ParsedFlags values, Log log) {
-        try {
-            values.set(flag, text);
-        } catch (InvalidValueException e) {
-            return Optional.of(
-                    "invalid value \""
-                            + flag.redact(text)
-                            + "\" for "
-                            + flag.environmentVariable()
-                            + ": "
-                            + e.getMessage());
-        }
-        log.info(
-                "recognized and used environment variable",
-                "variable-name",
-                flag.environmentVariable(),
-                "variable-value",
-                flag.redact(text));
-        return Optional.empty();
+    /** Returns {@code ETCD_} followed by the name of a flag in upper snake case. */
+    public static String variableName(Setting<?> flag) {
+        return FlagVariables.variableName("ETCD", flag.name());
     }
 
     /** Thrown when an option is set both as an environment variable and as a flag. */

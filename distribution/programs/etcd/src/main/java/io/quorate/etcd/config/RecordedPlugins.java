@@ -1,11 +1,16 @@
 package io.quorate.etcd.config;
 
-import io.quorate.api.http.server.ConfigException;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.cli.system.DistributionConfig;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
-import io.quorate.etcd.flags.ParsedFlags;
-import io.quorate.etcd.flags.ServerFlags;
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.file.InvalidPathException;
@@ -20,28 +25,29 @@ public final class RecordedPlugins {
     private RecordedPlugins() {}
 
     /** Call this after the user's configuration is applied, and before the distribution's. */
-    public static void apply(DistributionConfig distribution, ParsedFlags values) {
+    public static Configuration apply(DistributionConfig distribution, Configuration values) {
         try {
             String dataDir =
-                    value("data-dir", distribution, values)
-                            .orElse(value("name", distribution, values).orElse("") + ".etcd");
+                    value(DATA_DIR, distribution, values)
+                            .orElse(value(NAME, distribution, values).orElse("") + ".etcd");
             MemberLayout layout =
                     new MemberLayout(
-                            Path.of(dataDir), value("wal-dir", distribution, values).map(Path::of));
-            MemberDescriptor.recordedFlags(layout)
-                    .forEach((flag, plugin) -> {
-                        if (!values.isSet(flag)) values.set(ServerFlags.get(flag), plugin);
-                    });
+                            Path.of(dataDir), value(WAL_DIR, distribution, values).map(Path::of));
+            for (var recorded : MemberDescriptor.recordedFlags(layout).entrySet()) {
+                Setting<?> flag = SettingCatalog.get(recorded.getKey());
+                if (!values.isSet(flag)) values = values.with(flag, recorded.getValue());
+            }
         } catch (ConfigException | StorageException | InvalidPathException e) {
             // The server reports an unusable directory, after any errors in the flags.
         }
+        return values;
     }
 
     private static Optional<String> value(
-            String flag, DistributionConfig distribution, ParsedFlags values) {
+            Setting<?> flag, DistributionConfig distribution, Configuration values) {
         boolean isOverridden = values.isSet(flag) || values.defaultOverrides().containsKey(flag);
-        String text = values.string(flag);
-        return Optional.of(isOverridden ? text : distribution.value(flag).orElse(text))
+        String text = values.text(flag);
+        return Optional.of(isOverridden ? text : distribution.value(flag.name()).orElse(text))
                 .filter(value -> !value.isEmpty());
     }
 }

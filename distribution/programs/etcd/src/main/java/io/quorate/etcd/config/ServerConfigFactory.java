@@ -1,70 +1,89 @@
 package io.quorate.etcd.config;
 
-import io.quorate.api.common.GoFormat;
-import io.quorate.api.common.InvalidValueException;
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_MODE;
+import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.node.settings.ClusteringSettings.V2_DEPRECATION;
+import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
+import static io.quorate.engine.node.settings.FeatureSettings.COMPACT_HASH_CHECK_TIME;
+import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_SNAPSHOTS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_DISTRIBUTED_TRACING;
+import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_LOG_ROTATION;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOGGER;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_FORMAT;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_OUTPUTS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_ROTATION_CONFIG_JSON;
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESSION_TTL;
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_URL;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT_SETTING;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG_CALLS;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG_ROTATION_CONFIG_JSON;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_SETTING;
+import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
+import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Redaction;
-import io.quorate.api.common.RotatingFile;
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.api.tls.TlsConfig;
-import io.quorate.api.tls.TlsPolicy;
-import io.quorate.engine.auth.TokenConfig;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.cli.system.DistributionConfig.Product;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.FeatureGate;
+import io.quorate.engine.node.settings.LegacySettings;
+import io.quorate.engine.node.settings.ObservabilitySettings;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.Setting.Support;
+import io.quorate.engine.node.settings.SettingType;
+import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Audit;
-import io.quorate.engine.server.config.ServerConfig.Auth;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.DiscoveryRegistry;
-import io.quorate.engine.server.config.ServerConfig.HostOptions;
-import io.quorate.engine.server.config.ServerConfig.Http;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Policies;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Security;
-import io.quorate.engine.server.config.ServerConfig.Storage;
-import io.quorate.engine.service.discovery.TokenLimits;
-import io.quorate.engine.service.policy.RequestLimit;
-import io.quorate.etcd.flags.AdmissionFlags;
-import io.quorate.etcd.flags.BackupFlags;
-import io.quorate.etcd.flags.ExperimentalFlags;
-import io.quorate.etcd.flags.ExtensionFlags;
-import io.quorate.etcd.flags.FeatureGates;
-import io.quorate.etcd.flags.ObservabilityFlags;
-import io.quorate.etcd.flags.ParsedFlags;
-import io.quorate.etcd.flags.ServerFlag;
-import io.quorate.etcd.flags.ServerFlag.Support;
-import io.quorate.etcd.flags.ServerFlags;
-import io.quorate.etcd.format.GoDurations;
-import io.quorate.etcd.format.MemorySizes;
+import io.quorate.engine.server.config.ServerConfig.Launch;
 import io.quorate.etcd.logging.Log;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
- * Builds a {@link ServerConfig} from flag values. Runs etcd's checks in etcd's order, so that both
- * report the same error first when a configuration has several.
+ * Builds a {@link ServerConfig} from flag values. Runs the checks and logs the warnings in etcd's
+ * order, so that both report the same error first when a configuration has several. Settings that
+ * are not named here are checked last.
  */
 public final class ServerConfigFactory {
-    private static final String DEFAULT_NAME = "default";
-    private static final String DEFAULT_INITIAL_CLUSTER = "default=http://localhost:2380";
-
-    private final ParsedFlags values;
     private final boolean fromFile;
     private final Log log;
+    private Configuration values;
 
-    private ServerConfigFactory(ParsedFlags values, boolean fromFile, Log log) {
+    private ServerConfigFactory(Configuration values, boolean fromFile, Log log) {
         this.values = values;
         this.fromFile = fromFile;
         this.log = log;
@@ -81,7 +100,7 @@ public final class ServerConfigFactory {
      *     operator
      */
     public static ServerConfig build(
-            ParsedFlags values, boolean fromFile, Optional<Path> home, Log log) {
+            Configuration values, boolean fromFile, Optional<Path> home, Log log) {
         return build(values, fromFile, home, log, List.of("etcd"));
     }
 
@@ -91,7 +110,7 @@ public final class ServerConfigFactory {
      * @param commandLine the arguments, with secrets redacted
      */
     public static ServerConfig build(
-            ParsedFlags values,
+            Configuration values,
             boolean fromFile,
             Optional<Path> home,
             Log log,
@@ -99,59 +118,162 @@ public final class ServerConfigFactory {
         return new ServerConfigFactory(values, fromFile, log).build(home, commandLine);
     }
 
+
     private ServerConfig build(Optional<Path> home, List<String> commandLine) {
         configureLogging();
-        for (ServerFlag flag : ExperimentalFlags.translate(values)) {
-            log.warn("flag is deprecated", "flag-name", flag.name(), "hint", flag.help());
-        }
-        Addresses addresses = buildAddresses();
+        values = LegacySettings.translateExperimental(values, flag -> log.warn("flag is deprecated", "flag-name", flag.name(), "hint", flag.help()));
+        checkAddresses();
         DiscoverySelection.validateFlags(values);
-        Raft raft = buildRaftConfig();
-        if (isAdvertiseClientUrlMissing()) {
-            throw new ConfigException(
-                    "--advertise-client-urls is required when --listen-client-urls is set"
-                            + " explicitly");
+        values.validate(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT, SNAPSHOT_COUNT);
+        // A configuration file may set only the listen URLs.
+        if (!fromFile && values.isSet(LISTEN_CLIENT_URLS) && !values.isSet(ADVERTISE_CLIENT_URLS)) {
+            throw new ConfigException("--advertise-client-urls is required when --listen-client-urls is set" + " explicitly");
         }
-        checkCompactionFlags();
+        values.validate(AUTO_COMPACTION_MODE, COMPACT_HASH_CHECK_TIME, FEATURE_GATES);
         rejectUnsupportedFlags();
         rejectPublishedCredentials();
-        String name = values.string("name");
-        warnIfDefaultName(name);
-        TlsPolicy tlsPolicy = tlsPolicy();
+        warnIfDefaultName();
+        config().tlsPolicy();
         warnAboutIgnoredFlags();
-        Addresses effectiveAddresses = advertiseDefaultHost(addresses);
-        return new ServerConfig(
-                name,
-                dataDir(name),
-                pathValue("wal-dir"),
-                effectiveAddresses,
-                buildBootstrapConfig(name, effectiveAddresses),
-                raft,
-                buildLimits(),
-                buildMaintenanceConfig(),
-                buildStorageConfig(home),
-                buildClusterConfig(),
-                new Http(
-                        corsOrigins(),
-                        new HashSet<>(values.list("host-whitelist")),
-                        values.bool("enable-grpc-gateway"),
-                        ExtensionFlags.of(values, DistributionDefaults.read(home)),
-                        discoveryRegistry(),
-                        commandLine),
-                buildSecurityConfig(tlsPolicy),
-                buildAuthConfig(),
-                new HostOptions(
-                        values.bool("socket-reuse-port"),
-                        values.bool("memory-mlock"),
-                        values.integer("bootstrap-defrag-threshold-megabytes"),
-                        memoryLimitBytes()),
-                new Policies(
-                        buildAuditConfig(),
-                        requestLimits(),
-                        AdmissionFlags.of(values),
-                        ObservabilityFlags.tracing(values, log)),
-                BackupFlags.of(values),
-                FeatureGates.list(featureGates()));
+        // These are the operator's values. The following steps set others.
+        Map<String, String> changedFlags = changedFlags();
+        advertiseDefaultHost();
+        if (values.get(DATA_DIR).isEmpty()) {
+            log.warn("'data-dir' was empty; using default", "data-dir", values.get(NAME) + ".etcd");
+        }
+        values.validate(WAL_DIR);
+        config().discovery();
+        values.validate(MAX_REQUEST_BYTES, MAX_TXN_OPS, AUTO_COMPACTION_RETENTION, COMPACTION_BATCH_LIMIT);
+        selectPluginsDirectory(home);
+        values.validate(TRANSPORT_SETTING, MAX_LEARNERS);
+        String productName = DistributionDefaults.read(home).product().map(Product::name).orElse(Launch.DEFAULT_PRODUCT_NAME);
+        values.validate(SERVICE_SETTING, LISTEN_EXTENSION_URLS, SERVICE_TIMEOUT, DISCOVERY_SERVICE_PATH);
+        checkSecurity();
+        var launch = new Launch(commandLine, changedFlags, productName, memoryLimitBytes());
+        checkPolicies();
+        values.validateAll();
+        return new ServerConfig(values, launch);
+    }
+
+    /** Returns the values so far as a configuration, whose methods check what they combine. */
+    private ServerConfig config() {
+        return new ServerConfig(values, Launch.EMBEDDED);
+    }
+
+    private void configureLogging() {
+        values.validate(LOGGER);
+        var settings = new Log.Settings(Log.Level.valueOf(values.get(LOG_LEVEL)), Log.Format.parse(values.get(LOG_FORMAT)));
+        values.validate(ENABLE_LOG_ROTATION);
+        log.configure(settings, values.get(LOG_OUTPUTS), values.get(ENABLE_LOG_ROTATION) ? Optional.of(values.get(LOG_ROTATION_CONFIG_JSON)) : Optional.empty());
+    }
+
+    private void checkAddresses() {
+        values.validate(LISTEN_PEER_URLS, LISTEN_CLIENT_URLS, LISTEN_CLIENT_HTTP_URLS, INITIAL_ADVERTISE_PEER_URLS, ADVERTISE_CLIENT_URLS);
+        if (values.get(LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
+            log.warn("Running http and grpc server on single port. This is not recommended for" + " production.");
+        }
+    }
+
+    /** Rejects non-default values for etcd flags that this release does not implement. */
+    private void rejectUnsupportedFlags() {
+        for (Setting<?> flag : values.explicitSettings()) {
+            if (flag.support() != Support.DEFAULT_ONLY || !isChanged(flag)) continue;
+            String defaultValue = flag.displayedDefault().isEmpty() ? "empty" : flag.displayedDefault();
+            throw new ConfigException("flag %s supports only its default (%s). %s".formatted(flag, defaultValue, flag.note()));
+        }
+    }
+
+    /** Rejects credentials in URLs that are published to clients, for example in the member list. */
+    private void rejectPublishedCredentials() {
+        for (Setting<?> flag : List.of(ADVERTISE_CLIENT_URLS, INITIAL_ADVERTISE_PEER_URLS, INITIAL_CLUSTER, DISCOVERY_SERVICE_URL)) {
+            String text = values.text(flag);
+            if (Redaction.maskUrlCredentials(text).equals(text)) continue;
+            throw new ConfigException(flag + " is published to clients; remove the user name and password from it");
+        }
+    }
+
+    private void warnIfDefaultName() {
+        if (isChanged(NAME)) return;
+        log.warn("it isn't recommended to use default name, please set a value for --name. Note that" + " etcd might run into issue when multiple members have the same default" + " name", "name", values.get(NAME));
+    }
+
+    private void warnAboutIgnoredFlags() {
+        for (FeatureGate gate : FeatureGate.WITHOUT_EFFECT) {
+            if (values.get(FEATURE_GATES).contains(gate) == gate.isEnabledByDefault()) continue;
+            log.warn("feature gate has no effect in this release", "feature-gate", gate.toString());
+        }
+        if (values.isSet(MAX_SNAPSHOTS)) {
+            log.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
+        }
+        if (values.isSet(V2_DEPRECATION)) {
+            log.warn("--v2-deprecation is deprecated and scheduled for removal in v3.8. The default" + " value is enforced, ignoring user input.");
+        }
+        for (Setting<?> flag : values.explicitSettings()) {
+            if (flag.type() == SettingType.IGNORED) {
+                log.warn("flag is no longer supported - ignoring", "flag-name", flag.name());
+            } else if (flag.support() == Support.NO_EFFECT && isChanged(flag)) {
+                log.warn("flag has no effect in this release", "flag-name", flag.name(), "reason", flag.note());
+            }
+        }
+    }
+
+    private boolean isChanged(Setting<?> flag) {
+        return !flag.isDefault(values.text(flag));
+    }
+
+    /** Returns the flags that differ from their default, as HTTP extensions may display them. */
+    private Map<String, String> changedFlags() {
+        Map<String, String> changed = new HashMap<>();
+        for (Setting<?> flag : values.explicitSettings()) {
+            if (!isChanged(flag)) continue;
+            changed.put(flag.name(), flag.type() == SettingType.SETTINGS ? values.get(flag).toString() : flag.redactForHttp(values.text(flag)));
+        }
+        return changed;
+    }
+
+    /**
+     * Replaces default advertised URLs with the default-route address if the member listens on
+     * 0.0.0.0, because other hosts cannot reach localhost.
+     */
+    private void advertiseDefaultHost() {
+        boolean replacePeerUrls = isUnreachable(INITIAL_ADVERTISE_PEER_URLS, LISTEN_PEER_URLS);
+        boolean replaceClientUrls = isUnreachable(ADVERTISE_CLIENT_URLS, LISTEN_CLIENT_URLS);
+        if (!replacePeerUrls && !replaceClientUrls) return;
+        Optional<String> host = DefaultHost.detect();
+        if (host.isEmpty()) {
+            log.info("failed to detect default host");
+            return;
+        }
+        log.info("detected default host for advertise", "host", host.get());
+        if (replacePeerUrls) advertise(INITIAL_ADVERTISE_PEER_URLS, host.get(), LISTEN_PEER_URLS);
+        if (replaceClientUrls) advertise(ADVERTISE_CLIENT_URLS, host.get(), LISTEN_CLIENT_URLS);
+    }
+
+    private boolean isUnreachable(Setting<List<MemberUrl>> advertised, Setting<List<MemberUrl>> listen) {
+        return MemberUrl.toStrings(values.get(advertised)).equals(List.of(advertised.defaultValue()))
+                && values.get(listen).getFirst().host().equals("0.0.0.0");
+    }
+
+    private void advertise(Setting<?> advertised, String host, Setting<List<MemberUrl>> listen) {
+        values = values.with(advertised, MemberUrl.of("http", host, values.get(listen).getFirst().port()));
+    }
+
+    /** The default plugin directory may be absent, but an explicit one must exist. */
+    private void selectPluginsDirectory(Optional<Path> home) {
+        Optional<Path> explicitPath = values.get(PLUGINS_DIR);
+        if (explicitPath.isEmpty()) {
+            if (home.isPresent()) values = values.with(PLUGINS_DIR, home.get().resolve("plugins"));
+        } else if (!Files.isDirectory(explicitPath.get())) {
+            throw new ConfigException("--plugins-dir=" + explicitPath.get() + " is not a directory");
+        }
+    }
+
+    private void checkSecurity() {
+        if (fromFile && values.get(SELF_SIGNED_CERT_VALIDITY) == 0) values = values.with(SELF_SIGNED_CERT_VALIDITY, 1);
+        config().clientTls();
+        config().peerTls();
+        // No value is set after this, so key files, which may be pipes, are read only once.
+        values.validate(AUTH_TOKEN, BCRYPT_COST, AUTHENTICATION_SETTING, AUTHENTICATION_TIMEOUT, AUTHENTICATION_SESSION_TTL);
     }
 
     /**
@@ -160,7 +282,7 @@ public final class ServerConfigFactory {
      */
     private long memoryLimitBytes() {
         long appliedBytes = Long.getLong("quorate.memory.limit", 0);
-        long configuredBytes = MemorySizes.parse(values.string("memory-limit"));
+        long configuredBytes = values.get(MEMORY_LIMIT);
         if (configuredBytes > 0 && (appliedBytes == 0 || appliedBytes > configuredBytes)) {
             throw new ConfigException(
                     "the JVM was not sized for --memory-limit; start the server with bin/etcd, and"
@@ -170,525 +292,18 @@ public final class ServerConfigFactory {
         return appliedBytes;
     }
 
-    /**
-     * Returns the CORS origins. The flag defaults to {@code *}, as in etcd, but only an explicit
-     * {@code *} allows all origins.
-     */
-    private Set<String> corsOrigins() {
-        Set<String> origins = new HashSet<>(values.list("cors"));
-        if (!values.isSet("cors")) origins.remove("*");
-        return origins;
+
+    private void checkPolicies() {
+        values.validate(AUDIT_LOG_CALLS, AUDIT_LOG, AUDIT_LOG_ROTATION_CONFIG_JSON, AUDIT_SETTING);
+        config().requestLimits();
+        values.validate(ADMISSION_SETTING, ADMISSION_TIMEOUT);
+        if (!values.isSet(ENABLE_DISTRIBUTED_TRACING)) warnAboutUnusedTracingFlags();
+        config().tracing();
     }
 
-    private void configureLogging() {
-        switch (values.string("logger")) {
-            case "zap" -> {}
-            case "capnslog" -> throw new ConfigException("--logger=capnslog is removed in v3.5");
-            default ->
-                    throw new ConfigException(
-                            "unknown logger option \"" + values.string("logger") + "\"");
-        }
-        Log.Settings settings =
-                new Log.Settings(
-                        Log.Level.parse(values.string("log-level")),
-                        Log.Format.parse(values.string("log-format")));
-        Optional<RotatingFile.RotationConfig> rotation = Optional.empty();
-        if (values.bool("enable-log-rotation")) {
-            checkRotationOutputs(values.list("log-outputs"));
-            rotation = Optional.of(rotationConfig("log-rotation-config-json"));
-        }
-        log.configure(settings, values.list("log-outputs"), rotation);
-    }
-
-    private RotatingFile.RotationConfig rotationConfig(String flag) {
-        try {
-            return RotatingFile.RotationConfig.parse(values.string(flag));
-        } catch (IllegalArgumentException e) {
-            throw new ConfigException(String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    /**
-     * Checks that the outputs include exactly one file to rotate, or consist of several standard
-     * streams and no file.
-     */
-    private static void checkRotationOutputs(List<String> outputs) {
-        Set<String> standardStreams = Set.of("default", "stderr", "stdout", "systemd/journal");
-        long fileCount =
-                outputs.stream().filter(output -> !standardStreams.contains(output)).count();
-        if (fileCount == 1 || fileCount == 0 && outputs.size() > 1) return;
-        throw new ConfigException(
-                "--log-outputs requires a single file path when --log-rotate-config-json is"
-                        + " defined");
-    }
-
-    private Addresses buildAddresses() {
-        Addresses addresses =
-                new Addresses(
-                        urlsValue("listen-peer-urls"),
-                        urlsValue("listen-client-urls"),
-                        urlsValue("listen-client-http-urls"),
-                        urlsValue("listen-metrics-urls"),
-                        urlsValue("initial-advertise-peer-urls"),
-                        isAdvertiseClientUrlMissing()
-                                ? List.of()
-                                : urlsValue("advertise-client-urls"));
-        if (addresses.listenClientHttp().isEmpty()) {
-            log.warn(
-                    "Running http and grpc server on single port. This is not recommended for"
-                            + " production.");
-        }
-        return addresses;
-    }
-
-    /** Returns the URLs of a flag, or its default if the value is empty. */
-    private List<MemberUrl> urlsValue(String flag) {
-        String text = values.string(flag);
-        try {
-            return MemberUrl.parseList(
-                    text.isEmpty() ? ServerFlags.get(flag).defaultValue() : text);
-        } catch (InvalidValueException e) {
-            throw new ConfigException(String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    /**
-     * Returns whether {@code --listen-client-urls} is set without {@code --advertise-client-urls}.
-     * Always false for a configuration file, where that combination is allowed.
-     */
-    private boolean isAdvertiseClientUrlMissing() {
-        return !fromFile
-                && values.isSet("listen-client-urls")
-                && !values.isSet("advertise-client-urls");
-    }
-
-    private Raft buildRaftConfig() {
-        return new Raft(
-                values.integer("snapshot-count"),
-                values.integer("snapshot-catchup-entries"),
-                Duration.ofMillis(values.integer("heartbeat-interval")),
-                Duration.ofMillis(values.integer("election-timeout")),
-                values.bool("pre-vote"),
-                FeatureGates.isEnabled("LeaseCheckpoint", featureGates()));
-    }
-
-    private String featureGates() {
-        return FeatureGates.normalize(values.string("feature-gates"));
-    }
-
-    private void checkCompactionFlags() {
-        String mode = values.string("auto-compaction-mode");
-        if (mode.isEmpty()) throw new ConfigException("undefined auto-compaction-mode");
-        if (!mode.equals("periodic") && !mode.equals("revision")) {
-            throw new ConfigException("unknown auto-compaction-mode \"" + mode + "\"");
-        }
-        if (values.duration("compact-hash-check-time").compareTo(Duration.ZERO) <= 0) {
-            throw new ConfigException(
-                    "--compact-hash-check-time must be >0 (set to "
-                            + GoDurations.format(values.duration("compact-hash-check-time"))
-                            + ")");
-        }
-    }
-
-    /** Rejects non-default values for etcd flags that this release does not implement. */
-    private void rejectUnsupportedFlags() {
-        FeatureGates.validate(featureGates());
-        for (String name : values.explicitFlagNames()) {
-            ServerFlag flag = ServerFlags.get(name);
-            if (flag.support() != Support.DEFAULT_ONLY || flag.isDefault(values.string(name))) {
-                continue;
-            }
-            String defaultValue =
-                    flag.displayedDefault().isEmpty() ? "empty" : flag.displayedDefault();
-            throw new ConfigException(
-                    "flag --%s supports only its default (%s). %s"
-                            .formatted(name, defaultValue, flag.note()));
-        }
-    }
-
-    /**
-     * Rejects credentials in URLs that are published to clients, for example in the member list.
-     */
-    private void rejectPublishedCredentials() {
-        for (String name :
-                List.of(
-                        "advertise-client-urls",
-                        "initial-advertise-peer-urls",
-                        "initial-cluster",
-                        "discovery-service-url")) {
-            String text = values.string(name);
-            if (Redaction.maskUrlCredentials(text).equals(text)) continue;
-            throw new ConfigException(
-                    "--"
-                            + name
-                            + " is published to clients; remove the user name and password from"
-                            + " it");
-        }
-    }
-
-    private void warnAboutIgnoredFlags() {
-        for (String gate : FeatureGates.ignored(featureGates())) {
-            log.warn("feature gate has no effect in this release", "feature-gate", gate);
-        }
-        if (values.isSet("max-snapshots")) {
-            log.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
-        }
-        if (values.isSet("v2-deprecation")) {
-            log.warn(
-                    "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default"
-                            + " value is enforced, ignoring user input.");
-        }
-        for (String name : values.explicitFlagNames()) {
-            ServerFlag flag = ServerFlags.get(name);
-            if (flag.type() == ServerFlag.Type.IGNORED) {
-                log.warn("flag is no longer supported - ignoring", "flag-name", name);
-            } else if (flag.support() == Support.NO_EFFECT
-                    && !flag.isDefault(values.string(name))) {
-                log.warn(
-                        "flag has no effect in this release",
-                        "flag-name",
-                        name,
-                        "reason",
-                        flag.note());
-            }
-        }
-    }
-
-    private void warnIfDefaultName(String name) {
-        if (!name.equals(DEFAULT_NAME)) return;
-        log.warn(
-                "it isn't recommended to use default name, please set a value for --name. Note that"
-                        + " etcd might run into issue when multiple members have the same default"
-                        + " name",
-                "name",
-                name);
-    }
-
-    private TlsPolicy tlsPolicy() {
-        try {
-            return new TlsPolicy(
-                    values.string("tls-min-version"),
-                    values.string("tls-max-version"),
-                    values.list("cipher-suites"));
-        } catch (IllegalArgumentException e) {
-            throw new ConfigException(String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    private Security buildSecurityConfig(TlsPolicy tlsPolicy) {
-        long validityYears = values.integer("self-signed-cert-validity");
-        return new Security(
-                tlsConfig(
-                        "",
-                        "client-crl-file",
-                        List.of(),
-                        "client-cert-allowed-hostname",
-                        values.bool(ServerFlags.CLIENT_SKIP_SAN_VERIFICATION.name())),
-                values.bool("auto-tls"),
-                peerTlsConfig(),
-                values.bool("peer-auto-tls"),
-                fromFile && validityYears == 0 ? 1 : validityYears,
-                tlsPolicy);
-    }
-
-    private TlsConfig peerTlsConfig() {
-        TlsConfig config =
-                tlsConfig(
-                        "peer-",
-                        "peer-crl-file",
-                        values.list("peer-cert-allowed-cn"),
-                        "peer-cert-allowed-hostname",
-                        values.bool("peer-skip-client-san-verification"));
-        String domain = values.string("discovery-srv");
-        // Without a dedicated CA, a peer's certificate must at least be valid for the discovery
-        // domain.
-        boolean verifyDomain = !domain.isEmpty() && config.trustedCa().isEmpty();
-        return verifyDomain ? config.withServerName(domain) : config;
-    }
-
-    private TlsConfig tlsConfig(
-            String prefix,
-            String crlFlag,
-            List<String> allowedCommonNames,
-            String allowedHostsFlag,
-            boolean skipClientSan) {
-        return new TlsConfig(
-                pathValue(prefix + "cert-file"),
-                pathValue(prefix + "key-file"),
-                pathValue(prefix + "client-cert-file"),
-                pathValue(prefix + "client-key-file"),
-                pathValue(prefix + "trusted-ca-file"),
-                values.bool(prefix + "client-cert-auth"),
-                pathValue(crlFlag),
-                allowedCommonNames,
-                values.list(allowedHostsFlag),
-                skipClientSan,
-                false);
-    }
-
-    /**
-     * Replaces default advertised URLs with the default-route address if the member listens on
-     * 0.0.0.0, because other hosts cannot reach localhost.
-     */
-    private Addresses advertiseDefaultHost(Addresses addresses) {
-        boolean replacePeerUrls =
-                isDefaultUrlList(addresses.advertisePeer(), "initial-advertise-peer-urls")
-                        && listensOnAllInterfaces(addresses.listenPeer());
-        boolean replaceClientUrls =
-                isDefaultUrlList(addresses.advertiseClient(), "advertise-client-urls")
-                        && listensOnAllInterfaces(addresses.listenClient());
-        if (!replacePeerUrls && !replaceClientUrls) return addresses;
-        Optional<String> host = DefaultHost.detect();
-        if (host.isEmpty()) {
-            log.info("failed to detect default host");
-            return addresses;
-        }
-        log.info("detected default host for advertise", "host", host.get());
-        return new Addresses(
-                addresses.listenPeer(),
-                addresses.listenClient(),
-                addresses.listenClientHttp(),
-                addresses.listenMetrics(),
-                replacePeerUrls
-                        ? withHost(host.get(), addresses.listenPeer())
-                        : addresses.advertisePeer(),
-                replaceClientUrls
-                        ? withHost(host.get(), addresses.listenClient())
-                        : addresses.advertiseClient());
-    }
-
-    private static boolean isDefaultUrlList(List<MemberUrl> urls, String flag) {
-        return MemberUrl.toStrings(urls).equals(List.of(ServerFlags.get(flag).defaultValue()));
-    }
-
-    private static boolean listensOnAllInterfaces(List<MemberUrl> urls) {
-        return urls.getFirst().host().equals("0.0.0.0");
-    }
-
-    private static List<MemberUrl> withHost(String host, List<MemberUrl> listenUrls) {
-        return List.of(MemberUrl.of("http", host, listenUrls.getFirst().port()));
-    }
-
-    /**
-     * Returns the bootstrap settings. A member with a name but no {@code --initial-cluster} forms a
-     * single-member cluster.
-     */
-    private Bootstrap buildBootstrapConfig(String name, Addresses addresses) {
-        String initialCluster = values.string("initial-cluster");
-        if (!name.equals(DEFAULT_NAME) && initialCluster.equals(DEFAULT_INITIAL_CLUSTER)) {
-            String memberName = name.isEmpty() ? DEFAULT_NAME : name;
-            StringBuilder pairs = new StringBuilder();
-            for (MemberUrl url : addresses.advertisePeer()) {
-                pairs.append(pairs.isEmpty() ? "" : ",").append(memberName).append('=').append(url);
-            }
-            initialCluster = pairs.toString();
-        }
-        DiscoverySelection discovery = DiscoverySelection.of(values, initialCluster);
-        return new Bootstrap(
-                discovery.plugin(),
-                discovery.settings(),
-                values.string("initial-cluster-state").equals("existing"),
-                values.string("initial-cluster-token"));
-    }
-
-    private Optional<DiscoveryRegistry> discoveryRegistry() {
-        String path = values.string("discovery-service-path");
-        if (path.isEmpty()) return Optional.empty();
-        try {
-            TokenLimits limits =
-                    new TokenLimits(
-                            values.duration("discovery-service-max-age"),
-                            intValue("discovery-service-rate"));
-            return Optional.of(
-                    new DiscoveryRegistry(path, values.string("discovery-service-url"), limits));
-        } catch (IllegalArgumentException e) {
-            throw new ConfigException(
-                    "--discovery-service-max-age must be at least 1s, and"
-                            + " --discovery-service-rate must be at least 1",
-                    e);
-        }
-    }
-
-    private Cluster buildClusterConfig() {
-        String transport = values.string("transport");
-        return new Cluster(
-                transport,
-                values.pluginSettings(transport, "transport-setting", "transport", "transport"),
-                values.bool("strict-reconfig-check"),
-                intValue("max-learners"),
-                values.bool("force-new-cluster"),
-                values.bool("initial-election-tick-advance"));
-    }
-
-    private Audit buildAuditConfig() {
-        String mode = values.string("audit-log-calls");
-        if (!mode.equals("writes") && !mode.equals("all")) {
-            throw new ConfigException(
-                    "invalid --audit-log-calls \"" + mode + "\"; must be writes or all");
-        }
-        String plugin = values.string("audit-plugin");
-        return new Audit(
-                mode.equals("all"),
-                pathValue("audit-log"),
-                rotationConfig("audit-log-rotation-config-json"),
-                plugin.isEmpty() ? Optional.empty() : Optional.of(plugin),
-                values.pluginSettings(plugin, "audit-setting", "audit plugin", "audit-plugin"));
-    }
-
-    private List<RequestLimit> requestLimits() {
-        try {
-            return values.list("limits").stream().map(RequestLimit::parse).toList();
-        } catch (IllegalArgumentException e) {
-            throw new ConfigException("--limits: " + e.getMessage(), e);
-        }
-    }
-
-    private Auth buildAuthConfig() {
-        try {
-            return new Auth(
-                    TokenConfig.parse(
-                            values.string("auth-token"),
-                            Duration.ofSeconds(values.integer("auth-token-ttl")),
-                            ServerConfigFactory::parseTokenTtl),
-                    intValue("bcrypt-cost"),
-                    ExternalAuthFactory.create(values));
-        } catch (IllegalArgumentException e) {
-            throw new ConfigException(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static Duration parseTokenTtl(String text) {
-        try {
-            return GoDurations.parse(text);
-        } catch (InvalidValueException e) {
-            throw new IllegalArgumentException(TokenConfig.INVALID_OPTIONS, e);
-        }
-    }
-
-    private Limits buildLimits() {
-        return new Limits(
-                intValue("max-request-bytes"),
-                intValue("max-txn-ops"),
-                values.integer("max-concurrent-streams"),
-                values.duration("grpc-keepalive-min-time"),
-                values.duration("grpc-keepalive-interval"),
-                values.duration("grpc-keepalive-timeout"),
-                values.duration("warning-unary-request-duration"),
-                values.duration("watch-progress-notify-interval"),
-                values.string("metrics").equals("extensive"));
-    }
-
-    private MaintenanceConfig buildMaintenanceConfig() {
-        boolean compactHashCheck = FeatureGates.isEnabled("CompactHashCheck", featureGates());
-        return new MaintenanceConfig(
-                values.integer("quota-backend-bytes"),
-                autoCompaction(),
-                new CorruptCheck(
-                        FeatureGates.isEnabled("InitialCorruptCheck", featureGates()),
-                        zeroIfNegative(values.duration("corrupt-check-time")),
-                        compactHashCheck
-                                ? values.duration("compact-hash-check-time")
-                                : Duration.ZERO),
-                compactionThrottle(),
-                values.duration("warning-apply-duration"));
-    }
-
-    /**
-     * Returns the compaction throttle. As in etcd, 0 selects the default and a negative interval
-     * disables the pause.
-     */
-    private CompactionThrottle compactionThrottle() {
-        int batchLimit = intValue("compaction-batch-limit");
-        Duration pause = values.duration("compaction-sleep-interval");
-        return new CompactionThrottle(
-                batchLimit <= 0 ? CompactionThrottle.DEFAULT.batchLimit() : batchLimit,
-                pause.isZero() ? CompactionThrottle.DEFAULT.pause() : zeroIfNegative(pause));
-    }
-
-    private static Duration zeroIfNegative(Duration duration) {
-        return duration.isNegative() ? Duration.ZERO : duration;
-    }
-
-    /**
-     * Parses the auto-compaction retention. A plain integer means hours in periodic mode and
-     * revisions in revision mode.
-     */
-    private AutoCompaction autoCompaction() {
-        String retention = values.string("auto-compaction-retention");
-        boolean isRevisionMode = values.string("auto-compaction-mode").equals("revision");
-        boolean isInteger = retention.matches("\\+?\\d{1,18}");
-        Duration period;
-        try {
-            period =
-                    isInteger
-                            ? Duration.ofHours(Long.parseLong(retention))
-                            : GoDurations.parse(retention);
-        } catch (InvalidValueException | ArithmeticException e) {
-            throw new ConfigException(
-                    "error parsing CompactionRetention: time: invalid duration \""
-                            + retention
-                            + "\"; "
-                            + GoFormat.durationAdvice(retention),
-                    e);
-        }
-        if (period.isNegative()) {
-            throw new ConfigException(
-                    "--auto-compaction-retention must be >=0 (set to " + retention + ")");
-        }
-        if (period.isZero()) return new AutoCompaction.Off();
-        if (!isRevisionMode) return new AutoCompaction.Periodic(period);
-        // As in etcd, a duration in revision mode is read as its number of nanoseconds.
-        return new AutoCompaction.Revisions(
-                isInteger ? Long.parseLong(retention) : period.toNanos());
-    }
-
-    private int intValue(String flag) {
-        long number = values.integer(flag);
-        if (number <= Integer.MAX_VALUE) return (int) number;
-        throw new ConfigException("--" + flag + " must be at most " + Integer.MAX_VALUE);
-    }
-
-    private Storage buildStorageConfig(Optional<Path> home) {
-        Map<String, Map<String, String>> settings = values.settings("storage-setting");
-        return new Storage(
-                values.string("storage-log"),
-                values.string("storage-state"),
-                settings,
-                pluginsDirectory(values, home),
-                values.list("plugins"),
-                values.string("storage-decorator"));
-    }
-
-    /**
-     * Returns the plugin directory. The default directory may be absent, but an explicit one must
-     * exist.
-     */
-    static Optional<Path> pluginsDirectory(ParsedFlags values, Optional<Path> home) {
-        Optional<Path> explicitPath = pathValue(values, "plugins-dir");
-        if (explicitPath.isPresent() && !Files.isDirectory(explicitPath.get())) {
-            throw new ConfigException(
-                    "--plugins-dir=" + explicitPath.get() + " is not a directory");
-        }
-        return explicitPath.or(() -> home.map(directory -> directory.resolve("plugins")));
-    }
-
-    private Path dataDir(String name) {
-        Optional<Path> explicitPath = pathValue("data-dir");
-        if (explicitPath.isPresent()) return explicitPath.get();
-        String defaultDirectory = name + ".etcd";
-        log.warn("'data-dir' was empty; using default", "data-dir", defaultDirectory);
-        return Path.of(defaultDirectory);
-    }
-
-    private Optional<Path> pathValue(String flag) {
-        return pathValue(values, flag);
-    }
-
-    private static Optional<Path> pathValue(ParsedFlags values, String flag) {
-        String text = values.string(flag);
-        if (text.indexOf('\0') >= 0) {
-            throw new ConfigException("--" + flag + " contains a NUL character");
-        }
-        return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
+    private void warnAboutUnusedTracingFlags() {
+        List<String> unused = ObservabilitySettings.TRACING.settings().stream().filter(values::hasValue).map(Setting::name).toList();
+        if (unused.isEmpty()) return;
+        log.warn("tracing flags have no effect; add --enable-distributed-tracing, or remove them", "flag-names", unused);
     }
 }

@@ -1,16 +1,32 @@
 package io.quorate.etcd.flags;
 
+import io.quorate.api.common.ClosestMatch;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.GoFlags;
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
 /** Parses the {@code etcd} command line with the syntax of Go's {@code flag} package. */
 public final class CommandLine {
+    /** Hints for flags that etcd removed before 3.5, by flag name. */
+    private static final Map<String, String> REMOVED_FLAG_HINTS =
+            Map.ofEntries(
+                    Map.entry("ca-file", "use --trusted-ca-file and --client-cert-auth"),
+                    Map.entry(
+                            "peer-ca-file",
+                            "use --peer-trusted-ca-file and --peer-client-cert-auth"),
+                    Map.entry("debug", "use --log-level=debug"),
+                    Map.entry("log-package-levels", "use --log-level"),
+                    Map.entry("log-output", "use --log-outputs"));
+
     private CommandLine() {}
 
     /**
@@ -20,11 +36,10 @@ public final class CommandLine {
      *     message and the usage, and exits with status 2
      */
     public static Arguments parse(List<String> arguments) throws UsageException {
-        GoFlags<ServerFlag> goFlags =
-                GoFlags.parse(arguments, ServerFlags::find, ServerFlags::hintForUnknownFlag);
-        ParsedFlags values = new ParsedFlags();
-        goFlags.assignments()
-                .forEach(assignment -> values.set(assignment.flag(), assignment.text()));
+        GoFlags<Setting<?>> goFlags =
+                GoFlags.parse(arguments, SettingCatalog::find, CommandLine::hintForUnknownFlag);
+        Configuration values = Configuration.DEFAULT;
+        for (var assignment : goFlags.assignments()) values = values.with(assignment.flag(), assignment.text());
         return new Arguments(
                 values, goFlags.remainingArgs().stream().findFirst(), goFlags.helpRequested());
     }
@@ -32,12 +47,12 @@ public final class CommandLine {
     /**
      * Returns the program name and the arguments with secrets redacted.
      *
-     * @param redactor {@link ServerFlag#redact} or {@link ServerFlag#redactForHttp}
+     * @param redactor {@link Setting#redact} or {@link Setting#redactForHttp}
      */
     public static List<String> redact(
-            List<String> arguments, BiFunction<ServerFlag, String, String> redactor) {
+            List<String> arguments, BiFunction<Setting<?>, String, String> redactor) {
         List<String> result = new ArrayList<>(List.of("etcd"));
-        Optional<ServerFlag> flagAwaitingValue = Optional.empty();
+        Optional<Setting<?>> flagAwaitingValue = Optional.empty();
         for (String argument : arguments) {
             int equalsIndex = argument.indexOf('=');
             if (flagAwaitingValue.isPresent()) {
@@ -48,10 +63,10 @@ public final class CommandLine {
             } else if (equalsIndex < 0) {
                 result.add(argument);
                 flagAwaitingValue =
-                        findByArgument(argument).filter(flag -> !flag.type().isBooleanFlag());
+                        findByArgument(argument).filter(flag -> !flag.isBoolean());
             } else {
                 String value = argument.substring(equalsIndex + 1);
-                Optional<ServerFlag> flag = findByArgument(argument.substring(0, equalsIndex));
+                Optional<Setting<?>> flag = findByArgument(argument.substring(0, equalsIndex));
                 result.add(
                         argument.substring(0, equalsIndex + 1)
                                 + flag.map(knownFlag -> redactor.apply(knownFlag, value))
@@ -61,8 +76,17 @@ public final class CommandLine {
         return result;
     }
 
-    private static Optional<ServerFlag> findByArgument(String argument) {
-        return ServerFlags.find(argument.substring(argument.startsWith("--") ? 2 : 1));
+    /** Returns a suggestion for an unknown flag, or an empty string if there is none. */
+    private static String hintForUnknownFlag(String name) {
+        String removalHint = REMOVED_FLAG_HINTS.get(name);
+        if (removalHint != null) return removalHint;
+        return ClosestMatch.find(name, SettingCatalog.ACCEPTED.stream().map(Setting::name).toList())
+                .map(nearestName -> "did you mean --" + nearestName + "?")
+                .orElse("");
+    }
+
+    private static Optional<Setting<?>> findByArgument(String argument) {
+        return SettingCatalog.find(argument.substring(argument.startsWith("--") ? 2 : 1));
     }
 
     /**
@@ -73,5 +97,10 @@ public final class CommandLine {
      *     ignored
      */
     public record Arguments(
-            ParsedFlags values, Optional<String> positional, boolean helpRequested) {}
+            Configuration values, Optional<String> positional, boolean helpRequested) {
+        /** Returns a copy with other defaults; see {@link Configuration#withDefaults}. */
+        public Arguments withDefaults(Map<Setting<?>, String> defaults) {
+            return new Arguments(values.withDefaults(defaults), positional, helpRequested);
+        }
+    }
 }

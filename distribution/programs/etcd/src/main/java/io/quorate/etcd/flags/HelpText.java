@@ -1,7 +1,9 @@
 package io.quorate.etcd.flags;
 
 import io.quorate.cli.system.DistributionConfig;
-import io.quorate.etcd.flags.ServerFlag.Section;
+import io.quorate.engine.node.settings.Section;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 
 import java.util.List;
 
@@ -33,19 +35,17 @@ Usage:
     /** Returns all flags by section, each with its default, description and support status. */
     public static String formatFlags(DistributionConfig distribution) {
         StringBuilder text = new StringBuilder();
-        for (Section section : Section.values()) {
-            text.append('\n').append(section.title).append(":\n");
-            for (ServerFlag flag : ServerFlags.ALL) {
-                if (flag.section() == section) {
-                    appendFlag(text, flag, distribution.defaultValues(flag.name()));
-                }
+        for (Section section : SettingCatalog.SECTIONS) {
+            text.append('\n').append(section.title()).append(":\n");
+            for (Setting<?> flag : section.settings()) {
+ appendFlag(text, flag, distribution.defaultValues(flag.name()));
             }
         }
         return text.append('\n').toString();
     }
 
     private static void appendFlag(
-            StringBuilder text, ServerFlag flag, List<String> distributionDefaults) {
+            StringBuilder text, Setting<?> flag, List<String> distributionDefaults) {
         String displayedDefault =
                 distributionDefaults.isEmpty()
                         ? flag.displayedDefault()

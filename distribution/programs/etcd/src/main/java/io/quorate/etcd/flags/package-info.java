@@ -1,6 +1,2 @@
-/**
- * Flag definitions and command-line parsing. {@link ServerFlags} is the single table from which the
- * command line, environment variables, configuration file, help text and reference documentation
- * are derived.
- */
+/** The command line of {@code etcd} and its help text, both derived from the declared settings. */
 package io.quorate.etcd.flags;

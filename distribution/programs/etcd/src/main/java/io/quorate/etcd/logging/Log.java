@@ -10,9 +10,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.RotatingFile;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.etcd.format.FileErrors;
 
 import org.slf4j.LoggerFactory;
@@ -212,18 +212,6 @@ public final class Log {
             return name().toLowerCase(Locale.ROOT);
         }
 
-        /**
-         * Parses a level name.
-         *
-         * @throws ConfigException if the name is unknown
-         */
-        public static Level parse(String text) {
-            if (text.isEmpty()) return INFO;
-            for (Level level : values()) {
-                if (text.equals(level.lowerCaseName()) || text.equals(level.name())) return level;
-            }
-            throw new ConfigException("unrecognized level: \"" + text + "\"");
-        }
     }
 
     /** The output format. */

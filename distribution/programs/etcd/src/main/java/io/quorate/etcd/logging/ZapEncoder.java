@@ -5,10 +5,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.encoder.EncoderBase;
 
+import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.Redaction;
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.etcd.format.GoDurations;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,32 @@
 package io.quorate.etcd.config;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_ENDPOINTS;
+import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_INSECURE_TRANSPORT;
+import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_TOKEN;
+import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_OUTPUTS;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT_SETTING;
+import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_CN;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.etcd.flags.ParsedFlags;
+import io.quorate.api.common.ConfigException;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
@@ -32,7 +52,7 @@ class ConfigFileTest {
     @Tag("CF-04")
     @Tag("SD-54")
     void keysAreFlagNames() throws IOException {
-        ParsedFlags values =
+        Configuration values =
                 read(
                         """
                         name: a
@@ -43,13 +63,13 @@ class ConfigFileTest {
                         log-outputs: [stderr, /tmp/x]
                         wal-dir:
                         """);
-        assertEquals("a", values.string("name"));
-        assertEquals("http://127.0.0.1:1,http://127.0.0.1:2", values.string("listen-client-urls"));
-        assertEquals(50, values.integer("heartbeat-interval"));
-        assertFalse(values.bool("pre-vote"));
-        assertEquals(Duration.ofSeconds(5), values.duration("grpc-keepalive-interval"));
-        assertEquals(List.of("stderr", "/tmp/x"), values.list("log-outputs"));
-        assertFalse(values.isSet("wal-dir"));
+        assertEquals("a", values.text(NAME));
+        assertEquals("http://127.0.0.1:1,http://127.0.0.1:2", values.text(LISTEN_CLIENT_URLS));
+        assertEquals(50, values.get(HEARTBEAT_INTERVAL));
+        assertFalse(values.get(PRE_VOTE));
+        assertEquals(Duration.ofSeconds(5), values.get(GRPC_KEEPALIVE_INTERVAL));
+        assertEquals(List.of("stderr", "/tmp/x"), values.get(LOG_OUTPUTS));
+        assertFalse(values.isSet(WAL_DIR));
     }
 
     /** Each case was compared with etcd 3.7.3. */
@@ -83,9 +103,9 @@ class ConfigFileTest {
     @ValueSource(strings = {"~", "null", "Null", "NULL", ""})
     @Tag("CF-01")
     void nullValueKeepsDefault(String nullLiteral) throws IOException {
-        ParsedFlags values = read("wal-dir: " + nullLiteral + "\nsnapshot-count: " + nullLiteral);
-        assertFalse(values.isSet("wal-dir"));
-        assertFalse(values.isSet("snapshot-count"));
+        Configuration values = read("wal-dir: " + nullLiteral + "\nsnapshot-count: " + nullLiteral);
+        assertFalse(values.isSet(WAL_DIR));
+        assertFalse(values.isSet(SNAPSHOT_COUNT));
     }
 
     @ParameterizedTest
@@ -107,8 +127,8 @@ class ConfigFileTest {
 
     @Test
     void quotedAndTaggedScalarsAreStrings() throws IOException {
-        assertEquals("1e3", read("name: '1e3'").string("name"));
-        assertEquals("123", read("name: !!str 123").string("name"));
+        assertEquals("1e3", read("name: '1e3'").text(NAME));
+        assertEquals("123", read("name: !!str 123").text(NAME));
     }
 
     @Test
@@ -120,21 +140,20 @@ class ConfigFileTest {
 
     private boolean isElectionTickAdvanceEnabled(String yaml) throws IOException {
         return ServerConfigFactory.build(read(yaml), true, Optional.empty(), log.log())
-                .cluster()
-                .electionTickAdvance();
+                .get(INITIAL_ELECTION_TICK_ADVANCE);
     }
 
     @Test
     @Tag("CF-01")
     void acceptsJson() throws IOException {
-        assertEquals("a", read("{\"name\": \"a\", \"max-txn-ops\": 5}").string("name"));
+        assertEquals("a", read("{\"name\": \"a\", \"max-txn-ops\": 5}").text(NAME));
     }
 
     @Test
     @Tag("CF-02")
     @Tag("CF-05")
     void readsNestedTlsDiscoveryAndSocketKeys() throws IOException {
-        ParsedFlags values =
+        Configuration values =
                 read(
                         """
                         client-transport-security:
@@ -153,37 +172,37 @@ class ConfigFileTest {
                         socket-options:
                           reuse-port: true
                         """);
-        assertEquals("c.pem", values.string("cert-file"));
-        assertTrue(values.bool("client-cert-auth"));
-        assertEquals("p.pem", values.string("peer-cert-file"));
-        assertEquals("a,b", values.string("peer-cert-allowed-cn"));
-        assertEquals("t", values.string("discovery-token"));
-        assertEquals("http://d:1", values.string("discovery-endpoints"));
-        assertFalse(values.bool("discovery-insecure-transport"));
-        assertTrue(values.bool("socket-reuse-port"));
+        assertEquals("c.pem", values.text(CERT_FILE));
+        assertTrue(values.get(CLIENT_CERT_AUTH));
+        assertEquals("p.pem", values.text(PEER_CERT_FILE));
+        assertEquals("a,b", values.text(PEER_CERT_ALLOWED_CN));
+        assertEquals("t", values.text(DISCOVERY_TOKEN));
+        assertEquals("http://d:1", values.text(DISCOVERY_ENDPOINTS));
+        assertFalse(values.get(DISCOVERY_INSECURE_TRANSPORT));
+        assertTrue(values.get(SOCKET_REUSE_PORT));
     }
 
     @Test
     void readsTransportAndItsSettings() throws IOException {
-        ParsedFlags values =
+        Configuration values =
                 read("transport: http2\ntransport-setting:\n  http2:\n    idle-timeout: 9s\n");
-        assertEquals("http2", values.string("transport"));
-        assertEquals("{http2={idle-timeout=9s}}", values.settings("transport-setting").toString());
-        assertTrue(values.settings("storage-setting").isEmpty());
+        assertEquals("http2", values.text(TRANSPORT));
+        assertEquals("{http2={idle-timeout=9s}}", values.get(TRANSPORT_SETTING).byPlugin().toString());
+        assertTrue(values.get(STORAGE_SETTING).byPlugin().isEmpty());
     }
 
     @Test
     void readsPluginSettingsAsMapOfMaps() throws IOException {
-        ParsedFlags values = read("storage-setting:\n  file:\n    segment-bytes: 1\n    sync: x\n");
+        Configuration values = read("storage-setting:\n  file:\n    segment-bytes: 1\n    sync: x\n");
         assertEquals(
-                "{file={segment-bytes=1, sync=x}}", values.settings("storage-setting").toString());
+                "{file={segment-bytes=1, sync=x}}", values.get(STORAGE_SETTING).byPlugin().toString());
     }
 
     @Test
     @Tag("CF-06")
     void unknownKeyIsIgnoredAndLoggedWithSuggestion() throws IOException {
-        ParsedFlags values = read("nmae: a\ncert-file: x\nvendor-extension: 1\n");
-        assertTrue(values.explicitFlagNames().isEmpty());
+        Configuration values = read("nmae: a\ncert-file: x\nvendor-extension: 1\n");
+        assertTrue(values.explicitSettings().isEmpty());
         assertTrue(
                 log.containsLine(
                         "\"key\":\"nmae\"", "\"nearest-known-key\":\"name\"", "\"line\":1"));
@@ -196,7 +215,7 @@ class ConfigFileTest {
 
     @Test
     void lastDuplicateKeyWins() throws IOException {
-        assertEquals("b", read("name: a\nname: b\n").string("name"));
+        assertEquals("b", read("name: a\nname: b\n").text(NAME));
         assertTrue(log.containsLine("duplicate key", "\"effective-line\":2"));
     }
 
@@ -259,11 +278,11 @@ class ConfigFileTest {
 
     @Test
     void emptyFileSetsNothing() throws IOException {
-        assertTrue(read("").explicitFlagNames().isEmpty());
-        assertTrue(read("# nothing\n").explicitFlagNames().isEmpty());
+        assertTrue(read("").explicitSettings().isEmpty());
+        assertTrue(read("# nothing\n").explicitSettings().isEmpty());
     }
 
-    private ParsedFlags read(String yaml) throws IOException {
+    private Configuration read(String yaml) throws IOException {
         Path file = directory.resolve("etcd.conf.yml");
         java.nio.file.Files.writeString(file, yaml);
         return ConfigFile.read(file, log.log());

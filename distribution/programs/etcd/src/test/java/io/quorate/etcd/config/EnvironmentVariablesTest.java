@@ -1,16 +1,20 @@
 package io.quorate.etcd.config;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.VERSION;
+import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.etcd.config.EnvironmentVariables.ShadowedVariableException;
 import io.quorate.etcd.flags.CommandLine;
-import io.quorate.etcd.flags.ParsedFlags;
-import io.quorate.etcd.flags.ServerFlags;
 import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
@@ -27,11 +31,11 @@ class EnvironmentVariablesTest {
     void variablesSetFlags() throws UsageException {
         assertEquals(
                 "ETCD_INITIAL_CLUSTER_STATE",
-                ServerFlags.get("initial-cluster-state").environmentVariable());
-        ParsedFlags values =
+                EnvironmentVariables.variableName(INITIAL_CLUSTER_STATE));
+        Configuration values =
                 parseWithEnvironment(Map.of("ETCD_NAME", "a", "ETCD_HEARTBEAT_INTERVAL", "50"));
-        assertEquals("a", values.string("name"));
-        assertEquals(50, values.integer("heartbeat-interval"));
+        assertEquals("a", values.text(NAME));
+        assertEquals(50, values.get(HEARTBEAT_INTERVAL));
         assertTrue(
                 log.containsLine(
                         "\"level\":\"info\"",
@@ -71,16 +75,16 @@ class EnvironmentVariablesTest {
     @Test
     @Tag("EN-04")
     void etcdVersionVariableDoesNotSetVersionFlag() throws UsageException {
-        ParsedFlags values = parseWithEnvironment(Map.of("ETCD_VERSION", "3.7.1"));
-        assertFalse(values.isSet("version"));
+        Configuration values = parseWithEnvironment(Map.of("ETCD_VERSION", "3.7.1"));
+        assertFalse(values.isSet(VERSION));
         assertTrue(log.containsLine("cannot set special environment variable", "ETCD_VERSION"));
         assertFalse(log.containsLine("unrecognized"));
     }
 
     @Test
     void emptyVariableIsIgnored() throws UsageException {
-        assertFalse(parseWithEnvironment(Map.of("ETCD_NAME", "")).isSet("name"));
-        assertFalse(parseWithEnvironment(Map.of("ETCD_MEMORY_LIMIT", "")).isSet("memory-limit"));
+        assertFalse(parseWithEnvironment(Map.of("ETCD_NAME", "")).isSet(NAME));
+        assertFalse(parseWithEnvironment(Map.of("ETCD_MEMORY_LIMIT", "")).isSet(MEMORY_LIMIT));
     }
 
     @Test
@@ -93,10 +97,9 @@ class EnvironmentVariablesTest {
                 "invalid value \"maybe\" for ETCD_PRE_VOTE: parse error", exception.getMessage());
     }
 
-    private ParsedFlags parseWithEnvironment(Map<String, String> environment, String... arguments)
+    private Configuration parseWithEnvironment(Map<String, String> environment, String... arguments)
             throws UsageException {
-        ParsedFlags values = CommandLine.parse(List.of(arguments)).values();
-        EnvironmentVariables.apply(environment, values, log.log());
-        return values;
+        Configuration values = CommandLine.parse(List.of(arguments)).values();
+        return EnvironmentVariables.apply(environment, values, log.log());
     }
 }

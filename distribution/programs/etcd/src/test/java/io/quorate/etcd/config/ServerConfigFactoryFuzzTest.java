@@ -1,14 +1,14 @@
 package io.quorate.etcd.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
+import io.quorate.engine.node.settings.SettingType;
 import io.quorate.etcd.flags.CommandLine;
-import io.quorate.etcd.flags.ServerFlag;
-import io.quorate.etcd.flags.ServerFlags;
 import io.quorate.etcd.logging.CapturedLog;
 import io.quorate.fuzz.FuzzInputs;
 import io.quorate.fuzz.FuzzTarget;
@@ -60,14 +60,14 @@ class ServerConfigFactoryFuzzTest {
     @FuzzTarget(allowedExceptions = UsageException.class, maxLength = 512)
     void flags(byte[] input) throws UsageException {
         List<String> arguments = List.of(new String(input, UTF_8).split("\n"));
-        CommandLine.redact(arguments, ServerFlag::redact);
+        CommandLine.redact(arguments, Setting::redact);
         CommandLine.parse(arguments);
     }
 
     /** Returns one flag of each type, with its default value. */
     static List<String> flagsSeeds() {
-        Map<ServerFlag.Type, String> argumentByType = new TreeMap<>();
-        for (ServerFlag flag : ServerFlags.ALL) {
+        Map<SettingType, String> argumentByType = new TreeMap<>();
+        for (Setting<?> flag : SettingCatalog.ALL) {
             argumentByType.putIfAbsent(flag.type(), "--" + flag.name() + "=" + flag.defaultValue());
         }
         List<String> seeds = new ArrayList<>(argumentByType.values());

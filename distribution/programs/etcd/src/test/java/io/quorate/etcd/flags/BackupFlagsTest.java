@@ -1,32 +1,33 @@
 package io.quorate.etcd.flags;
 
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.engine.backup.capture.BackupPolicy;
-import io.quorate.engine.server.config.BackupConfig;
+import io.quorate.api.common.ConfigException;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.SettingCatalog;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Duration;
-import java.util.Map;
-import java.util.Optional;
 
 class BackupFlagsTest {
-    private final ParsedFlags values = new ParsedFlags();
+    
 
     @Test
     void urlEnablesTheBackupWithHourlySnapshotsForAWeek() {
-        assertEquals(Optional.empty(), BackupFlags.of(values));
-        values.set(ServerFlags.get("backup-url"), "file:///backups");
-        var policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(7));
-        assertEquals(
-                Optional.of(new BackupConfig("file:///backups", Map.of(), policy, 512 << 20)),
-                BackupFlags.of(values));
+        Configuration values = Configuration.DEFAULT.with(BACKUP_URL, "file:///backups");
+values.validateAll();
+assertEquals(Duration.ofHours(1), values.get(BACKUP_SNAPSHOT_INTERVAL));
+assertEquals(Duration.ofDays(7), values.get(BACKUP_RETENTION));
+assertEquals(512 << 20, values.get(BACKUP_MAX_LOG_SIZE));
     }
 
     @ParameterizedTest
@@ -41,9 +42,8 @@ class BackupFlagsTest {
         "'', backup-setting, s3.region=eu-west-1"
     })
     void invalidValueIsRejectedWithTheNameOfItsFlag(String url, String flag, String value) {
-        values.set(ServerFlags.get("backup-url"), url);
-        values.set(ServerFlags.get(flag), value);
-        var error = assertThrows(ConfigException.class, () -> BackupFlags.of(values));
+        Configuration values = Configuration.DEFAULT.with(BACKUP_URL, url).with(SettingCatalog.get(flag), value);
+        var error = assertThrows(ConfigException.class, values::validateAll);
         assertTrue(error.getMessage().startsWith("--" + flag), error::getMessage);
     }
 }

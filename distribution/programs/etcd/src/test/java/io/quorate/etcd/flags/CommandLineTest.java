@@ -1,10 +1,15 @@
 package io.quorate.etcd.flags;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.etcd.flags.CommandLine.Arguments;
 
 import org.junit.jupiter.api.Tag;
@@ -23,7 +28,7 @@ class CommandLineTest {
     @Tag("FX-05")
     @ValueSource(strings = {"--name=a", "-name=a", "--name a", "-name a"})
     void acceptsOneOrTwoDashesAndEqualsOrSpace(String commandLine) throws UsageException {
-        assertEquals("a", parse(commandLine).values().string("name"));
+        assertEquals("a", parse(commandLine).values().text(NAME));
     }
 
     @ParameterizedTest
@@ -113,14 +118,14 @@ class CommandLineTest {
     void parsingStopsAtFirstPositionalArgument() throws UsageException {
         Arguments parsed = parse("--name a foo --bar");
         assertEquals(Optional.of("foo"), parsed.positional());
-        assertEquals("a", parsed.values().string("name"));
+        assertEquals("a", parsed.values().text(NAME));
         assertEquals(Optional.of("-"), parse("-").positional());
     }
 
     @Test
     void booleanFlagDoesNotConsumeNextArgument() throws UsageException {
         Arguments parsed = parse("--pre-vote maybe");
-        assertTrue(parsed.values().bool("pre-vote"));
+        assertTrue(parsed.values().get(PRE_VOTE));
         assertEquals(Optional.of("maybe"), parsed.positional());
     }
 
@@ -132,10 +137,10 @@ class CommandLineTest {
 
     @Test
     void lastValueWinsAndSettingsAccumulate() throws UsageException {
-        ParsedFlags values =
+        Configuration values =
                 parse("--name a --name b --storage-setting x.k=1 --storage-setting x.l=2").values();
-        assertEquals("b", values.string("name"));
-        assertEquals("{x={k=1, l=2}}", values.settings("storage-setting").toString());
+        assertEquals("b", values.text(NAME));
+        assertEquals("{x={k=1, l=2}}", values.get(STORAGE_SETTING).byPlugin().toString());
     }
 
     @ParameterizedTest
@@ -147,8 +152,8 @@ class CommandLineTest {
     @Test
     @Tag("FX-07")
     void obsoleteFlagsAreAccepted() throws UsageException {
-        ParsedFlags values = parse("--force --vv --snapshot=3").values();
-        assertTrue(values.isSet("vv") && values.isSet("snapshot"));
+        Configuration values = parse("--force --vv --snapshot=3").values();
+        assertTrue(values.isSet(SettingCatalog.get("vv")) && values.isSet(SettingCatalog.get("snapshot")));
     }
 
     private static Arguments parse(String commandLine) throws UsageException {

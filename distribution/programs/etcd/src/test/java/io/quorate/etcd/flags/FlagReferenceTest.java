@@ -2,7 +2,9 @@ package io.quorate.etcd.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.etcd.flags.ServerFlag.Section;
+import io.quorate.engine.node.settings.Section;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 
 import org.junit.jupiter.api.Test;
 
@@ -33,24 +35,22 @@ class FlagReferenceTest {
 
     private static String renderTables() {
         StringBuilder text = new StringBuilder();
-        for (Section section : Section.values()) {
-            text.append("\n### ").append(section.title).append("\n\n");
+        for (Section section : SettingCatalog.SECTIONS) {
+            text.append("\n### ").append(section.title()).append("\n\n");
             text.append("| Flag | Default | Type | Support | Description |\n");
             text.append("|---|---|---|---|---|\n");
-            for (ServerFlag flag : ServerFlags.ALL) {
-                if (flag.section() == section) appendRow(text, flag);
-            }
+            for (Setting<?> flag : section.settings()) appendRow(text, flag);
         }
         return text.append('\n').toString();
     }
 
-    private static void appendRow(StringBuilder text, ServerFlag flag) {
+    private static void appendRow(StringBuilder text, Setting<?> flag) {
         String defaultValue =
                 flag.displayedDefault().isEmpty() ? "" : "`" + flag.displayedDefault() + "`";
         text.append("| `--").append(flag.name()).append("` | ").append(defaultValue).append(" | ");
-        text.append(flag.type().description)
+        text.append(flag.type().description())
                 .append(" | ")
-                .append(flag.support().title)
+                .append(flag.support().title())
                 .append(" | ");
         text.append(flag.help());
         if (!flag.note().isEmpty()) text.append(' ').append(flag.note());

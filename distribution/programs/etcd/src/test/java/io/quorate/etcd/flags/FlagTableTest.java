@@ -1,13 +1,19 @@
 package io.quorate.etcd.flags;
 
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.FeatureGate;
+import io.quorate.engine.node.settings.Section;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.etcd.Launcher;
-import io.quorate.etcd.flags.ServerFlag.Section;
+import io.quorate.etcd.config.EnvironmentVariables;
 import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.api.Tag;
@@ -99,10 +105,10 @@ class FlagTableTest {
     @ParameterizedTest(name = "--{0}")
     @MethodSource("specs")
     void flagHasEtcdTypeAndDefault(String name, ExpectedFlag spec) {
-        ServerFlag flag = ServerFlags.get(name);
+        Setting<?> flag = SettingCatalog.get(name);
         assertTrue(flag.isDefault(spec.defaultValue), name + " is " + flag.defaultValue());
-        assertEquals("ETCD_" + name.toUpperCase().replace('-', '_'), flag.environmentVariable());
-        assertEquals(spec.type.equals("bool"), flag.type().isBooleanFlag());
+        assertEquals("ETCD_" + name.toUpperCase().replace('-', '_'), EnvironmentVariables.variableName(flag));
+        assertEquals(spec.type.equals("bool"), flag.isBoolean());
         assertFalse(
                 spec.type.matches("bool|u?int.*|duration")
                         && flag.isDefault(spec.nonDefaultValue()),
@@ -128,14 +134,14 @@ class FlagTableTest {
     @MethodSource("specs")
     void nonDefaultValueIsHandledPerSupportLevel(String name, ExpectedFlag spec)
             throws UsageException {
-        ServerFlag.Support support =
+        Setting.Support support =
                 switch (spec.support) {
-                    case "supported" -> ServerFlag.Support.SUPPORTED;
-                    case "no-effect" -> ServerFlag.Support.NO_EFFECT;
-                    case "default-only" -> ServerFlag.Support.DEFAULT_ONLY;
+                    case "supported" -> Setting.Support.SUPPORTED;
+                    case "no-effect" -> Setting.Support.NO_EFFECT;
+                    case "default-only" -> Setting.Support.DEFAULT_ONLY;
                     default -> throw new IllegalArgumentException(spec.support);
                 };
-        assertEquals(support, ServerFlags.get(name).support(), name);
+        assertEquals(support, SettingCatalog.get(name).support(), name);
         List<String> arguments = List.of("--" + name + "=" + spec.nonDefaultValue());
         switch (support) {
             case SUPPORTED -> {
@@ -159,19 +165,11 @@ class FlagTableTest {
         Set<String> expectedNames = new TreeSet<>();
         specs().forEach(spec -> expectedNames.add((String) spec.get()[0]));
         List<String> actualNames = new ArrayList<>();
-        for (ServerFlag flag : ServerFlags.ALL) {
-            boolean quorateOnly =
-                    flag.section() == Section.STORAGE
-                            || flag.section() == Section.EXTERNAL_AUTH
-                            || flag.section() == Section.ADMISSION
-                            || flag.section() == Section.BACKUP
-                            || flag.section() == Section.MEMORY
-                            || flag.section() == Section.POLICY
-                            || flag.section() == Section.CONSOLE
-                            || flag.section() == Section.LEGACY
-                            || flag.name().equals("version");
-            if (!quorateOnly) actualNames.add(flag.name());
-        }
+        for (Section section : SettingCatalog.SECTIONS) {
+if (section.title().matches("Legacy.*|.*\\(Quorate\\)")) continue;
+section.settings().forEach(flag -> actualNames.add(flag.name()));
+}
+actualNames.remove("version");
         assertEquals(
                 String.join("\n", expectedNames),
                 String.join("\n", actualNames.stream().sorted().toList()));
@@ -189,9 +187,9 @@ class FlagTableTest {
                         + " true",
                 String.join(
                         ", ",
-                        FeatureGates.list("").stream()
+                        Stream.of(FeatureGate.values())
                                 .map(gate ->
-                                        gate.name() + " " + gate.stage() + " " + gate.enabled())
+                                        gate + " " + gate.stage() + " " + Configuration.DEFAULT.get(FEATURE_GATES).contains(gate))
                                 .toList()));
     }
 

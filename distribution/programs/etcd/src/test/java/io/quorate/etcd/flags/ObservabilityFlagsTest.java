@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.etcd.config.ServerConfigFactory;
 import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
+import java.util.Optional;
 
 class ObservabilityFlagsTest {
     private final CapturedLog log = new CapturedLog();
@@ -24,7 +28,7 @@ class ObservabilityFlagsTest {
     })
     void tracingFlagsWithoutTheSwitchLogOneWarning(String commandLine, String flag)
             throws UsageException {
-        assertTrue(ObservabilityFlags.tracing(parse(commandLine), log.log()).isEmpty());
+        assertTrue(build(commandLine).tracing().isEmpty());
         assertEquals(1, log.text().lines().count(), log::text);
         assertTrue(log.containsLine("warn", "add --enable-distributed-tracing", flag), log::text);
     }
@@ -38,11 +42,14 @@ class ObservabilityFlagsTest {
                 "--distributed-tracing-address=a:1 --enable-distributed-tracing=false"
             })
     void deliberateConfigurationLogsNothing(String commandLine) throws UsageException {
-        var _ = ObservabilityFlags.tracing(parse(commandLine), log.log());
+        var _ = build(commandLine).tracing();
         assertEquals("", log.text());
     }
 
-    private static ParsedFlags parse(String commandLine) throws UsageException {
-        return CommandLine.parse(List.of(commandLine.split(" "))).values();
+    /** Builds a configuration that causes no other warning. */
+private ServerConfig build(String commandLine) throws UsageException {
+String quiet = " --name=a --data-dir=a --listen-client-http-urls=http://127.0.0.1:1";
+Configuration values = CommandLine.parse(List.of((commandLine + quiet).split(" "))).values();
+return ServerConfigFactory.build(values, false, Optional.empty(), log.log());
     }
 }

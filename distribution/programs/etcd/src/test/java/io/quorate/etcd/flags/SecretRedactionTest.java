@@ -4,7 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.flag.UsageException;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.node.settings.SettingCatalog;
 import io.quorate.etcd.Launcher;
+import io.quorate.etcd.config.EnvironmentVariables;
 import io.quorate.etcd.logging.CapturedLog;
 
 import org.junit.jupiter.api.Test;
@@ -42,9 +45,7 @@ class SecretRedactionTest {
             launcher.configure(argumentList, CommandLine.parse(argumentList))
                     .ifPresent(config ->
                             err.print(
-                                    config.http().extensions()
-                                            + " "
-                                            + config.http().commandLine()));
+                                    config.launch()));
         } catch (UsageException e) {
             launcher.run(argumentList);
         }
@@ -61,7 +62,7 @@ class SecretRedactionTest {
         assertFalse(output.contains(SECRET), output);
     }
 
-    private static List<String> secretValues(ServerFlag flag) {
+    private static List<String> secretValues(Setting<?> flag) {
         String url = "http://u:" + SECRET + "@127.0.0.1:1";
         return switch (flag.type()) {
             case PASSWORD -> List.of(SECRET, "-" + SECRET, "a=" + SECRET);
@@ -78,13 +79,13 @@ class SecretRedactionTest {
     @Test
     void everySecretFlagIsRedactedInEveryForm() throws IOException {
         List<String> coveredFlags = new ArrayList<>();
-        for (ServerFlag flag : ServerFlags.ALL) {
+        for (Setting<?> flag : SettingCatalog.ALL) {
             for (String value : secretValues(flag)) {
                 coveredFlags.add(flag.name());
                 assertRedacted(captureOutput(Map.of(), "--" + flag.name(), value));
                 assertRedacted(captureOutput(Map.of(), "-" + flag.name() + "=" + value));
                 assertRedacted(captureOutput(Map.of(), "---" + flag.name() + "=" + value));
-                assertRedacted(captureOutput(Map.of(flag.environmentVariable(), value)));
+                assertRedacted(captureOutput(Map.of(EnvironmentVariables.variableName(flag), value)));
                 assertRedacted(captureOutputForConfigFile(flag.name() + ": '" + value + "'\n"));
             }
             if (flag.name().matches(".*(password|passphrase|secret).*")) {

@@ -1,9 +1,9 @@
 package io.quorate.etcdctl.v2;
 
+import io.quorate.api.common.FlagSpec;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.cli.flag.Flag;
-import io.quorate.cli.flag.FlagSpec;
 import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.GoFlags;
 import io.quorate.cli.flag.UsageException;

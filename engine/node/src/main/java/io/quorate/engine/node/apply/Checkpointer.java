@@ -1,7 +1,10 @@
 package io.quorate.engine.node.apply;
 
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.spi.storage.LogPosition;
@@ -38,6 +41,12 @@ public final class Checkpointer {
      * the number nor the size of entries does: one entry can write or delete any number of keys.
      */
     private static final long MAX_APPLY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /**
+     * Bounds the replay at startup: a checkpoint is due after this multiple of the snapshot count,
+     * however small the entries are.
+     */
+    private static final int MAX_SNAPSHOT_COUNT_FACTOR = 20;
 
     private final long snapshotCount;
     private final long maxEntries;
@@ -76,12 +85,12 @@ public final class Checkpointer {
             Consumer<LogPosition> onDurable,
             Consumer<Throwable> onFailure,
             DiskSpaceMonitor diskMonitor) {
-        this.snapshotCount = config.snapshotCount();
+        this.snapshotCount = config.get(SNAPSHOT_COUNT);
         this.maxEntries =
                 Math.min(
-                        snapshotCount * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR,
+                        snapshotCount * MAX_SNAPSHOT_COUNT_FACTOR,
                         Math.max(
-                                NodeConfig.DEFAULT_SNAPSHOT_COUNT,
+                                Configuration.DEFAULT.get(SNAPSHOT_COUNT),
                                 config.memory().storageBytes() / STORAGE_BYTES_PER_ENTRY));
         this.checkpointBytes = config.checkpointBytes();
         this.maxLogBytes = config.maxLogBytes();

@@ -1,7 +1,5 @@
 package io.quorate.engine.node.apply;
 
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
-
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.apply;
 
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpacePressure;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;

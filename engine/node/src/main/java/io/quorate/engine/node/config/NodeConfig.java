@@ -1,153 +1,88 @@
 package io.quorate.engine.node.config;
 
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.engine.auth.TokenConfig;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
 /**
- * The settings of one member.
+ * What a node is started with: the settings, and the values that the server derives from discovery,
+ * the storage plugins and the heap size. Immutable.
  *
- * @param name the member name
- * @param clientUrls the client URLs to publish to the cluster
  * @param peerUrls the advertised peer URLs
  * @param initialCluster peer URLs by member name, used only with a new data directory; this member
  *     is identified by its URLs, or else by its name
  * @param clusterToken the initial cluster token, which distinguishes clusters with the same URLs
- * @param snapshotCount the number of applied entries between checkpoints of the state store
- * @param checkpointBytes the minimum total size of those entries; ignored after {@value
- *     #MAX_SNAPSHOT_COUNT_FACTOR} times {@code snapshotCount} entries
- * @param catchUpEntries the number of entries retained before a checkpoint, for slow followers
+ * @param checkpointBytes the minimum total size of the entries between two checkpoints
  * @param maxLogBytes the log size in bytes that triggers an early checkpoint
- * @param tick the heartbeat interval
- * @param electionTicks the election timeout in ticks
- * @param maxRequestBytes the maximum size of an encoded proposal
- * @param preVote whether to use Raft's pre-vote phase
- * @param leaseCheckpoint whether to replicate the remaining TTL of long leases, so that a leader
- *     change does not reset it
- * @param maintenance the quota, compaction and corruption check settings
- * @param tokens the kind of token issued to authenticated users
  * @param memory the memory budget, which the node shares with the member's services
  * @param stateInHeap whether the state store keeps its data on the heap, so that it counts against
  *     the state share
  */
 public record NodeConfig(
-        String name,
-        List<String> clientUrls,
+        Configuration settings,
         List<String> peerUrls,
         Map<String, List<String>> initialCluster,
         String clusterToken,
-        long snapshotCount,
         long checkpointBytes,
-        long catchUpEntries,
         long maxLogBytes,
-        Duration tick,
-        int electionTicks,
-        int maxRequestBytes,
-        boolean preVote,
-        boolean leaseCheckpoint,
-        MaintenanceConfig maintenance,
-        TokenConfig tokens,
         MemoryBudget memory,
         boolean stateInHeap) {
-    public static final long DEFAULT_SNAPSHOT_COUNT = 10_000;
-    public static final long DEFAULT_CHECKPOINT_BYTES = 32L << 20;
-    public static final long DEFAULT_CATCH_UP_ENTRIES = 5_000;
-    public static final long DEFAULT_MAX_LOG_BYTES = 512L << 20;
-    public static final Duration DEFAULT_TICK = Duration.ofMillis(100);
-    public static final int DEFAULT_ELECTION_TICKS = 10;
-    public static final int DEFAULT_MAX_REQUEST_BYTES = 1536 * 1024;
-
-    /**
-     * Bounds the replay at startup: a checkpoint is due after this multiple of the snapshot count,
-     * however small the entries are.
-     */
-    public static final int MAX_SNAPSHOT_COUNT_FACTOR = 20;
-
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * Creates a configuration with etcd's defaults for maintenance and tokens. Checkpoints depend
-     * on the entry count only.
-     */
-    public NodeConfig(
-            String name,
-            List<String> clientUrls,
-            List<String> peerUrls,
-            Map<String, List<String>> initialCluster,
-            String clusterToken,
-            long snapshotCount,
-            long catchUpEntries,
-            long maxLogBytes,
-            Duration tick,
-            int electionTicks,
-            int maxRequestBytes,
-            boolean preVote,
-            boolean leaseCheckpoint) {
-        this(
-                name,
-                clientUrls,
-                peerUrls,
-                initialCluster,
-                clusterToken,
-                snapshotCount,
-                0,
-                catchUpEntries,
-                maxLogBytes,
-                tick,
-                electionTicks,
-                maxRequestBytes,
-                preVote,
-                leaseCheckpoint,
-                MaintenanceConfig.DEFAULT,
-                TokenConfig.DEFAULT,
-                MemoryBudget.ofMaxHeap(),
-                false);
+    /** Returns a configuration with a new memory budget. Checkpoints depend on the entry count only. */
+    public static NodeConfig of(Configuration settings, List<String> peerUrls, Map<String, List<String>> initialCluster) {
+        return new NodeConfig(settings, peerUrls, initialCluster, settings.get(INITIAL_CLUSTER_TOKEN), 0, settings.get(BACKUP_MAX_LOG_SIZE), MemoryBudget.ofMaxHeap(), false);
     }
 
-    /** Returns a copy with other maintenance settings. */
-    public NodeConfig with(MaintenanceConfig other) {
-        return with(other, tokens, memory);
+    /** Returns the configuration of a single-member cluster with etcd's defaults. */
+    public static NodeConfig singleMember(String name, List<String> clientUrls, List<String> peerUrls, String clusterToken) {
+        Configuration settings = Configuration.DEFAULT.with(NAME, name).with(ADVERTISE_CLIENT_URLS, clientUrls).with(INITIAL_CLUSTER_TOKEN, clusterToken);
+        return of(settings, peerUrls, Map.of(name, peerUrls));
     }
 
-    /** Returns a copy with another token kind. */
-    public NodeConfig with(TokenConfig other) {
-        return with(maintenance, other, memory);
+    /** Returns the value of a setting. */
+    public <T> T get(Setting<T> setting) {
+        return settings.get(setting);
+    }
+
+    /** Returns a copy in which a setting is set; see {@link Configuration#with}. */
+    public NodeConfig with(Setting<?> setting, Object value) {
+        return with(settings.with(setting, value), memory);
     }
 
     /** Returns a copy with another memory budget. */
     public NodeConfig with(MemoryBudget other) {
-        return with(maintenance, tokens, other);
+        return with(settings, other);
     }
 
-    private NodeConfig with(
-            MaintenanceConfig newMaintenance, TokenConfig newTokens, MemoryBudget newMemory) {
-        return new NodeConfig(
-                name,
-                clientUrls,
-                peerUrls,
-                initialCluster,
-                clusterToken,
-                snapshotCount,
-                checkpointBytes,
-                catchUpEntries,
-                maxLogBytes,
-                tick,
-                electionTicks,
-                maxRequestBytes,
-                preVote,
-                leaseCheckpoint,
-                newMaintenance,
-                newTokens,
-                newMemory,
-                stateInHeap);
+    private NodeConfig with(Configuration newSettings, MemoryBudget newMemory) {
+        return new NodeConfig(newSettings, peerUrls, initialCluster, clusterToken, checkpointBytes, maxLogBytes, newMemory, stateInHeap);
+    }
+
+    /** Returns the interval of Raft's logical clock, which is the heartbeat interval. */
+    public Duration tick() {
+        return get(HEARTBEAT_INTERVAL);
+    }
+
+    /** Returns the election timeout in ticks. */
+    public int electionTicks() {
+        return (int) (get(ELECTION_TIMEOUT).toMillis() / tick().toMillis());
     }
 
     /** Returns the minimum time without a leader after which a member campaigns. */
     public Duration electionTimeout() {
-        return tick.multipliedBy(electionTicks);
+        return tick().multipliedBy(electionTicks());
     }
 
     /** Returns the timeout of proposals and reads, which allows for two elections. */
@@ -157,26 +92,7 @@ public record NodeConfig(
 
     /** Returns the minimum lease TTL in seconds: 1.5 election timeouts, rounded up. */
     public long minLeaseTtl() {
-        Duration min = tick.multipliedBy(3L * electionTicks / 2);
+        Duration min = tick().multipliedBy(3L * electionTicks() / 2);
         return min.plusNanos(999_999_999).toSeconds();
-    }
-
-    /** Returns the configuration of a single-member cluster with etcd's defaults. */
-    public static NodeConfig singleMember(
-            String name, List<String> clientUrls, List<String> peerUrls, String clusterToken) {
-        return new NodeConfig(
-                name,
-                clientUrls,
-                peerUrls,
-                Map.of(name, peerUrls),
-                clusterToken,
-                DEFAULT_SNAPSHOT_COUNT,
-                DEFAULT_CATCH_UP_ENTRIES,
-                DEFAULT_MAX_LOG_BYTES,
-                DEFAULT_TICK,
-                DEFAULT_ELECTION_TICKS,
-                DEFAULT_MAX_REQUEST_BYTES,
-                true,
-                false);
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.config;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.raft.protocol.Entry;
 
@@ -48,7 +50,7 @@ public record RaftMemory(
                 share.partition(Math.max(1, eighth / 4)),
                 // A waiting proposal is a request body, which its transport has already reserved.
                 config.memory().requests().capacityBytes(),
-                share.partition(4 * Math.max(eighth, config.maxRequestBytes())),
+                share.partition(4 * Math.max(eighth, config.get(MAX_REQUEST_BYTES))),
                 share.partition(Math.max(eighth, MIN_WINDOW_BYTES)),
                 share.partition(eighth),
                 share.partition(2 * eighth),

@@ -1,5 +1,2 @@
-/**
- * Immutable settings of a member ({@link NodeConfig}, {@link MaintenanceConfig}) and the etcd
- * version that it implements.
- */
+/** What a node is started with ({@link NodeConfig}), and the etcd version that it implements. */
 package io.quorate.engine.node.config;

@@ -1,11 +1,13 @@
 package io.quorate.engine.node.maintenance;
 
+import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.ByteSizes;
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.QuotaCost;
 
@@ -38,11 +40,11 @@ public final class BackendQuota {
      * @param hasCompactedHistory whether those bytes may include compacted history
      */
     public BackendQuota(
-            MaintenanceConfig config, LongSupplier stateSize, BooleanSupplier hasCompactedHistory) {
+            Configuration config, LongSupplier stateSize, BooleanSupplier hasCompactedHistory) {
         this.hasCompactedHistory = hasCompactedHistory;
-        this.maxBytes = config.effectiveQuotaBytes();
+        this.maxBytes = MemberSettings.effectiveQuotaBytes(config);
         this.stateSize = stateSize;
-        logQuota(config.quotaBytes());
+        logQuota(config.get(QUOTA_BACKEND_BYTES));
     }
 
     /**
@@ -78,7 +80,7 @@ public final class BackendQuota {
         return maxBytes;
     }
 
-    private static void logQuota(long configuredBytes) {
+    private void logQuota(long configuredBytes) {
         if (configuredBytes < 0) {
             LOG.log(
                     INFO,
@@ -90,7 +92,7 @@ public final class BackendQuota {
             LOG.log(
                     INFO,
                     "enabled backend quota with default value",
-                    logFields(MaintenanceConfig.DEFAULT_QUOTA_BYTES));
+                    logFields(maxBytes));
             return;
         }
         if (configuredBytes > MAX_SUGGESTED_BYTES) {

@@ -1,11 +1,12 @@
 package io.quorate.engine.node.maintenance;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
 import io.quorate.engine.node.runtime.Ticker;
+import io.quorate.engine.node.settings.AutoCompaction;
+import io.quorate.engine.node.settings.Configuration;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,20 +26,20 @@ public final class PeriodicTasks implements AutoCloseable {
      * @param isLeader whether this member is the leader; only the leader runs the checks
      */
     public PeriodicTasks(
-            MaintenanceConfig config,
+            Configuration config,
             AutoCompactor.Host compactionHost,
             CorruptionChecker checker,
             BooleanSupplier isLeader,
             LongSupplier nanoTime,
             Ticker ticker) {
-        switch (config.autoCompaction()) {
+        switch (config.get(AUTO_COMPACTION_RETENTION)) {
             case AutoCompaction.Off off -> {}
             case AutoCompaction.Periodic periodic ->
                     start(ticker, new PeriodicCompactor(periodic, compactionHost, nanoTime));
             case AutoCompaction.Revisions revisions ->
                     start(ticker, new RevisionCompactor(revisions, compactionHost, nanoTime));
         }
-        MaintenanceConfig.CorruptCheck corruptionCheck = config.corruptCheck();
+        CorruptCheck corruptionCheck = CorruptCheck.of(config);
         start(ticker, corruptionCheck.period(), isLeader, checker::periodicCheck);
         start(ticker, corruptionCheck.compactionPeriod(), isLeader, checker::compactionCheck);
     }

@@ -1,5 +1,7 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -52,7 +54,7 @@ public record Bootstrap(
      * @throws StorageException if the log or the state store is unusable
      */
     public static Bootstrap of(
-            NodeConfig config, ClusterSettings cluster, RaftLog log, StateMachine state) {
+            NodeConfig config, ClusterEnvironment cluster, RaftLog log, StateMachine state) {
         // Checked before the first write, so that the directory is still empty when the
         // configuration is corrected.
         if (log.identity() == null) {
@@ -60,7 +62,7 @@ public record Bootstrap(
         }
         if (!FirstStartValidator.isFirstStart(log, state.applied())) {
             Bootstrap restartedBootstrap = restart(log, state);
-            if (cluster.forceNewCluster()) {
+            if (config.get(FORCE_NEW_CLUSTER)) {
                 ForceNewCluster.appendRemovals(log, state, restartedBootstrap.identity);
             }
             return restartedBootstrap;
@@ -74,7 +76,7 @@ public record Bootstrap(
                 .orElseGet(() -> newCluster(config, log));
     }
 
-    private static void checkTransportConfigured(NodeConfig config, ClusterSettings cluster) {
+    private static void checkTransportConfigured(NodeConfig config, ClusterEnvironment cluster) {
         int memberCount = config.initialCluster().size();
         if (memberCount > 1 && cluster.transportFactory().isEmpty()) {
             throw new IllegalArgumentException(
@@ -162,12 +164,12 @@ public record Bootstrap(
                         .findFirst()
                         .or(() ->
                                 members.stream()
-                                        .filter(member -> member.name().equals(config.name()))
+                                        .filter(member -> member.name().equals(config.get(NAME)))
                                         .findFirst())
                         .orElseThrow(() ->
                                 new IllegalArgumentException(
                                         "couldn't find local name \""
-                                                + config.name()
+                                                + config.get(NAME)
                                                 + "\" in the initial cluster"
                                                 + " configuration"));
         return new LogIdentity(MemberIds.clusterId(memberIds), self.id());

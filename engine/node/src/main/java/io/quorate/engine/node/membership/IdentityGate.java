@@ -1,5 +1,6 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
@@ -99,7 +100,7 @@ public final class IdentityGate {
      */
     public IdentityGate(
             NodeConfig config,
-            ClusterSettings cluster,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateMachine state,
             NodeRuntime runtime) {
@@ -268,7 +269,7 @@ public final class IdentityGate {
             }
         }
         if (refusedBy != 0) {
-            String advice = replacementAdvice(memberId, config.name(), config.peerUrls());
+            String advice = replacementAdvice(memberId, config.get(NAME), config.peerUrls());
             onFailure.accept(
                     new IllegalStateException(
                             "member %x has run with another data directory, which member %x knows; %s. If the cluster was restored or created anew on purpose, stop and replace member %x instead"

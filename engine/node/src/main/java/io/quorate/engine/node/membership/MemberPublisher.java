@@ -1,9 +1,12 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.runtime.TickRetry;
 import io.quorate.engine.state.command.Command;
@@ -12,7 +15,6 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.LogIdentity;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -73,7 +75,7 @@ public final class MemberPublisher {
     public void publish() {
         var attributes =
                 new Command.MemberAttributes(
-                        identity.memberId(), config.name(), List.copyOf(config.clientUrls()));
+                        identity.memberId(), config.get(NAME), MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
         proposer.apply(attributes)
                 .whenComplete((result, thrown) -> {
                     if (thrown == null) {
@@ -109,9 +111,9 @@ public final class MemberPublisher {
                         Long.toHexString(identity.memberId()),
                         "local-member-attributes",
                         "{Name:"
-                                + config.name()
+                                + config.get(NAME)
                                 + " ClientURLs:["
-                                + String.join(" ", config.clientUrls())
+                                + String.join(" ", MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)))
                                 + "]}",
                         "cluster-id",
                         Long.toHexString(identity.clusterId()),

@@ -1,9 +1,12 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
@@ -35,7 +38,7 @@ public final class ReconfigValidator {
     /** The fraction of the leader's log that a learner must have before it is promoted. */
     private static final double LEARNER_READY_RATIO = 0.9;
 
-    private final ClusterSettings settings;
+    private final Configuration settings;
     private final long memberId;
     private final StateMachine state;
     private final Optional<PeerConnectivity> connectivity;
@@ -47,7 +50,7 @@ public final class ReconfigValidator {
      * @param connectivity empty for a standalone member
      */
     public ReconfigValidator(
-            ClusterSettings settings,
+            Configuration settings,
             long memberId,
             StateMachine state,
             Optional<PeerConnectivity> connectivity,
@@ -87,10 +90,10 @@ public final class ReconfigValidator {
     }
 
     private void checkAdd(Member member) {
-        if (settings.strictReconfigCheck()) checkQuorumAfterAdd(member);
+        if (settings.get(STRICT_RECONFIG_CHECK)) checkQuorumAfterAdd(member);
         // A duplicate member gets its own, more specific error when the change is applied.
         if (member.learner()
-                && countLearners() >= settings.maxLearners()
+                && countLearners() >= settings.get(MAX_LEARNERS)
                 && !isExistingMember(member)) {
             throw EtcdError.TOO_MANY_LEARNERS.exception();
         }
@@ -125,7 +128,7 @@ public final class ReconfigValidator {
     private void checkRemove(long id) {
         Optional<Member> member = member(id);
         boolean isLearner = member.isPresent() && member.get().learner();
-        if (!settings.strictReconfigCheck() || isLearner) {
+        if (!settings.get(STRICT_RECONFIG_CHECK) || isLearner) {
             return;
         }
         List<Member> voters = voters();
@@ -156,7 +159,7 @@ public final class ReconfigValidator {
         }
         List<Member> voters = voters();
         // The promoted learner counts as started.
-        if (settings.strictReconfigCheck()
+        if (settings.get(STRICT_RECONFIG_CHECK)
                 && countStarted(voters) + 1 < quorum(voters.size() + 1)) {
             throw logRejection("promote", id, EtcdError.NOT_ENOUGH_STARTED);
         }

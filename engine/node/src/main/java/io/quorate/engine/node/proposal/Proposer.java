@@ -1,5 +1,7 @@
 package io.quorate.engine.node.proposal;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.apply.ApplyObserver;
@@ -119,7 +121,7 @@ public final class Proposer {
         this.stateMemory = stateMemory;
         this.diskMonitor = diskMonitor;
         this.requestIds = requestIds;
-        this.maxRequestBytes = config.maxRequestBytes();
+        this.maxRequestBytes = config.get(MAX_REQUEST_BYTES);
         this.timeoutNanos = config.requestTimeout().toNanos();
         this.applyBacklog = applyBacklog;
         this.readBarrier = readBarrier;

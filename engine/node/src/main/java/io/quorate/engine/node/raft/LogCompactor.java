@@ -1,5 +1,7 @@
 package io.quorate.engine.node.raft;
 
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.storage.RaftLogStorage;
 import io.quorate.spi.storage.LogPosition;
@@ -23,7 +25,7 @@ public final class LogCompactor {
     /** Creates the compactor of a member. */
     public LogCompactor(NodeConfig config, LogSubscriber subscriber) {
         this(
-                config.catchUpEntries(),
+                config.get(SNAPSHOT_CATCHUP_ENTRIES),
                 config.maxLogBytes(),
                 subscriber,
                 config.memory().storageBytes() / STORAGE_BYTES_PER_ENTRY);

@@ -2,7 +2,7 @@ package io.quorate.engine.node.apply;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
+import io.quorate.engine.node.settings.Configuration;
 
 import org.junit.jupiter.api.Test;
 
@@ -11,7 +11,7 @@ class CompactionPacerTest {
 
     private long requestCount;
     private final CompactionPacer pacer =
-            new CompactionPacer(CompactionThrottle.DEFAULT, () -> requestCount);
+            new CompactionPacer(CompactionThrottle.of(Configuration.DEFAULT), () -> requestCount);
 
     /** The clock overflows during each test. */
     private long now = Long.MAX_VALUE - MILLISECOND;

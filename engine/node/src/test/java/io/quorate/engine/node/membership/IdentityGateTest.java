@@ -229,7 +229,7 @@ final class IdentityGateTest {
         final RaftLog log = TestCluster.openLog(new MemoryStorageProvider(), null);
         final StateMachine state =
                 StateMachine.open(TestCluster.openState(new MemoryStorageProvider(), null));
-        final ClusterSettings settings;
+        final ClusterEnvironment settings;
         IdentityGate gate;
 
         Directory(long id, Origin origin) {
@@ -238,8 +238,8 @@ final class IdentityGateTest {
                     Optional.of(new ExistingCluster(7, List.of()))
                             .filter(_ -> origin == Origin.JOINED);
             this.settings =
-                    new ClusterSettings(
-                            Optional.empty(), true, 1, clusterToJoin, false, true, store);
+                    new ClusterEnvironment(
+                            Optional.empty(), clusterToJoin, store);
             log.initialize(new LogIdentity(7, id));
             if (origin == Origin.IMPORTED) append(1);
             directories.add(this);

@@ -2,11 +2,12 @@ package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
-
+import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.raft.RaftRole;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RaftStatus.ProgressStatus;
@@ -237,14 +238,7 @@ final class ReconfigValidatorTest {
 
     private ReconfigValidator validator(boolean strict) {
         return new ReconfigValidator(
-                new ClusterSettings(
-                        Optional.empty(),
-                        strict,
-                        1,
-                        Optional.empty(),
-                        false,
-                        false,
-                        IdentityStore.NONE),
+                Configuration.DEFAULT.with(STRICT_RECONFIG_CHECK, strict),
                 1,
                 state,
                 Optional.of(this::connectedSince),

@@ -1,7 +1,9 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.node.membership.MemberIds;
@@ -33,7 +35,7 @@ public final class ClusterJoiner {
             InitialMembership membership,
             ServerTls tls,
             Optional<LogIdentity> storedIdentity) {
-        boolean joinExisting = config.bootstrap().existing();
+        boolean joinExisting = config.joinsExistingCluster();
         var probe = new ClusterProbe(joinExisting ? JOIN_TIMEOUT : BOOTSTRAP_TIMEOUT, tls.peer());
         var validator =
                 new FirstStartValidator(
@@ -47,7 +49,7 @@ public final class ClusterJoiner {
             }
             return Optional.of(
                     validator.clusterToJoin(
-                            MemberUrl.toStrings(config.addresses().advertisePeer()),
+                            MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)),
                             membership.peerUrlsByName().values(),
                             InitialMembership::isSameUrlSet));
         } catch (IllegalArgumentException e) {

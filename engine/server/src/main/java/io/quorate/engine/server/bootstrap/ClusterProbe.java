@@ -3,6 +3,7 @@ package io.quorate.engine.server.bootstrap;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
@@ -10,7 +11,6 @@ import io.quorate.api.http.client.HttpClient;
 import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.Response;
 import io.quorate.api.http.client.TlsLayer;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.membership.ExistingCluster;

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.bootstrap;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.spi.discovery.InitialCluster;
 
 import java.util.ArrayList;

@@ -1,13 +1,16 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static java.lang.System.Logger.Level.INFO;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
 import io.quorate.engine.server.plugin.PluginCalls;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.discovery.DiscoveryEnv;
@@ -33,33 +36,33 @@ public final class MembershipDiscovery {
      */
     public static InitialMembership discover(
             ServerConfig config, PluginRegistry plugins, boolean isNewDataDir) {
-        List<MemberUrl> peerUrls = config.addresses().advertisePeer();
-        Bootstrap bootstrap = config.bootstrap();
+        List<MemberUrl> peerUrls = config.get(INITIAL_ADVERTISE_PEER_URLS);
+        DiscoverySelection selection = config.discovery();
         if (!isNewDataDir) {
-            if (!bootstrap.discovery().equals(Bootstrap.STATIC)) {
+            if (!selection.plugin().equals(DiscoverySelection.STATIC)) {
                 LOG.log(
                         INFO,
                         "discovery token is ignored since cluster already initialized; valid logs"
                                 + " are found",
-                        LogFields.of("discovery", bootstrap.discovery()));
+                        LogFields.of("discovery", selection.plugin()));
             }
-            return InitialMembership.of(config.name(), peerUrls, bootstrap.token());
+            return InitialMembership.of(config.get(NAME), peerUrls, config.get(INITIAL_CLUSTER_TOKEN));
         }
         try {
-            DiscoveryProvider discovery = plugins.discovery(bootstrap.discovery());
+            DiscoveryProvider discovery = plugins.discovery(selection.plugin());
             var env =
                     new Env(
-                            config.name(),
+                            config.get(NAME),
                             MemberUrl.toStrings(peerUrls),
-                            bootstrap.token(),
-                            new Settings("discovery " + discovery.name(), bootstrap.settings()));
+                            config.get(INITIAL_CLUSTER_TOKEN),
+                            new Settings("discovery " + discovery.name(), selection.settings()));
             InitialCluster discoveredCluster =
                     PluginCalls.run(
                             "discovery",
                             discovery,
                             "resolve the initial cluster",
                             () -> discovery.discover(env));
-            InitialMembership membership = InitialMembership.of(discoveredCluster, config.name());
+            InitialMembership membership = InitialMembership.of(discoveredCluster, config.get(NAME));
             membership.validate(peerUrls);
             return membership;
         } catch (DiscoveryException | IllegalArgumentException e) {

@@ -1,136 +1,102 @@
 package io.quorate.engine.server.config;
 
-import io.quorate.api.common.IpLiteral;
+import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_SRV;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.node.settings.FeatureSettings.PEER_SKIP_CLIENT_SAN_VERIFICATION;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_ADDRESS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_INSTANCE_ID;
+import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_SAMPLING_RATE;
+import static io.quorate.engine.node.settings.ObservabilitySettings.DISTRIBUTED_TRACING_SERVICE_NAME;
+import static io.quorate.engine.node.settings.ObservabilitySettings.ENABLE_DISTRIBUTED_TRACING;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.PolicySettings.LIMITS;
+import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.CIPHER_SUITES;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_ALLOWED_HOSTNAME;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CRL_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_KEY_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_SKIP_SAN_VERIFICATION;
+import static io.quorate.engine.node.settings.SecuritySettings.KEY_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_CN;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_HOSTNAME;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CLIENT_CERT_AUTH;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CLIENT_CERT_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CLIENT_KEY_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_CRL_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_KEY_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_TRUSTED_CA_FILE;
+import static io.quorate.engine.node.settings.SecuritySettings.TLS_MAX_VERSION;
+import static io.quorate.engine.node.settings.SecuritySettings.TLS_MIN_VERSION;
+import static io.quorate.engine.node.settings.SecuritySettings.TRUSTED_CA_FILE;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.common.RotatingFile;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsPolicy;
-import io.quorate.engine.auth.TokenConfig;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.ClusterSettings;
-import io.quorate.engine.service.discovery.TokenLimits;
-import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.node.settings.Setting;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.tracing.TracingConfig;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The complete configuration of a member. Immutable. The constructors perform all validation that
- * needs no access to the host or the data directory.
+ * The configuration of a member: its settings, and the values that several of them determine
+ * together. Immutable.
  *
- * @param name the member name ({@code --name})
- * @param dataDir the data directory ({@code --data-dir})
- * @param walDir a separate directory for the Raft log ({@code --wal-dir})
- * @param maintenance the storage quota, auto-compaction and corruption checks
- * @param policies audit logging and rate limits
- * @param backup the continuous backup, if any
- * @param features the feature gates, only for export as metrics; their effects are configured in
- *     the other components
+ * <pre>{@code
+ * EtcdServer.start(ServerConfig.DEFAULT.with(NAME, "a").with(DATA_DIR, directory));
+ * }</pre>
+ *
+ * <p>A method that combines settings throws {@link ConfigException} if they are invalid.
  */
-public record ServerConfig(
-        String name,
-        Path dataDir,
-        Optional<Path> walDir,
-        Addresses addresses,
-        Bootstrap bootstrap,
-        Raft raft,
-        Limits limits,
-        MaintenanceConfig maintenance,
-        Storage storage,
-        Cluster cluster,
-        Http http,
-        Security security,
-        Auth auth,
-        HostOptions hostOptions,
-        Policies policies,
-        Optional<BackupConfig> backup,
-        List<Feature> features) {
-    public ServerConfig {
-        features = List.copyOf(features);
+public record ServerConfig(Configuration settings, Launch launch) {
+    /** etcd's defaults, for a member that an application embeds. */
+    public static final ServerConfig DEFAULT = new ServerConfig(Configuration.DEFAULT, Launch.EMBEDDED);
+
+    /** Returns the value of a setting. */
+    public <T> T get(Setting<T> setting) {
+        return settings.get(setting);
     }
 
-    /**
-     * Creates a configuration with default HTTP, auth and host settings, and without TLS, auditing
-     * or rate limits.
-     */
-    public ServerConfig(
-            String name,
-            Path dataDir,
-            Optional<Path> walDir,
-            Addresses addresses,
-            Bootstrap bootstrap,
-            Raft raft,
-            Limits limits,
-            MaintenanceConfig maintenance,
-            Storage storage,
-            Cluster cluster) {
-        this(
-                name,
-                dataDir,
-                walDir,
-                addresses,
-                bootstrap,
-                raft,
-                limits,
-                maintenance,
-                storage,
-                cluster,
-                Http.DEFAULT,
-                Security.NONE,
-                Auth.DEFAULT,
-                HostOptions.DEFAULT,
-                Policies.DEFAULT,
-                Optional.empty(),
-                List.of());
+    /** Returns a copy in which a setting is set; see {@link Configuration#with}. */
+    public ServerConfig with(Setting<?> setting, Object value) {
+        return new ServerConfig(settings.with(setting, value), launch);
     }
 
-    /**
-     * Creates a configuration that also uses etcd's defaults for maintenance and cluster settings.
-     */
-    public ServerConfig(
-            String name,
-            Path dataDir,
-            Optional<Path> walDir,
-            Addresses addresses,
-            Bootstrap bootstrap,
-            Raft raft,
-            Limits limits,
-            Storage storage) {
-        this(
-                name,
-                dataDir,
-                walDir,
-                addresses,
-                bootstrap,
-                raft,
-                limits,
-                MaintenanceConfig.DEFAULT,
-                storage,
-                Cluster.DEFAULT);
+    public Path dataDir() {
+        return get(DATA_DIR).orElseGet(() -> Path.of(get(NAME) + ".etcd"));
     }
 
     /** Returns the directory that contains the member's state and, by default, its log. */
     public Path memberDir() {
-        return dataDir.resolve("member");
+        return dataDir().resolve("member");
     }
 
     public Path logDir() {
-        return walDir.orElseGet(() -> logDir(dataDir));
+        return get(WAL_DIR).orElseGet(() -> logDir(dataDir()));
     }
 
     public Path stateDir() {
-        return stateDir(dataDir);
+        return stateDir(dataDir());
     }
 
     /** Returns the default log directory within a data directory. */
@@ -143,497 +109,87 @@ public record ServerConfig(
         return dataDir.resolve("member").resolve("state");
     }
 
-    /**
-     * Authentication settings.
-     *
-     * @param tokens the type of token issued at login ({@code --auth-token})
-     * @param bcryptCost the cost factor for password hashes ({@code --bcrypt-cost})
-     * @param external the authentication plugins; empty if there are none
-     */
-    public record Auth(TokenConfig tokens, int bcryptCost, Optional<ExternalAuth> external) {
-        /** etcd's defaults. */
-        public static final Auth DEFAULT =
-                new Auth(TokenConfig.DEFAULT, ServiceSettings.DEFAULT_BCRYPT_COST);
+    /** Returns the URLs of all client listeners, whether gRPC, HTTP or both. */
+    public List<MemberUrl> allClientListenUrls() {
+        return Stream.concat(get(LISTEN_CLIENT_URLS).stream(), get(LISTEN_CLIENT_HTTP_URLS).stream()).toList();
+    }
 
-        /** Creates settings without authentication plugins. */
-        public Auth(TokenConfig tokens, int bcryptCost) {
-            this(tokens, bcryptCost, Optional.empty());
+    /** Returns whether a member without data joins a running cluster instead of bootstrapping one. */
+    public boolean joinsExistingCluster() {
+        return get(INITIAL_CLUSTER_STATE).equals("existing");
+    }
+
+    /** Returns how a member without data finds its cluster. */
+    public DiscoverySelection discovery() {
+        return DiscoverySelection.of(settings);
+    }
+
+    public Storage storage() {
+        return new Storage(get(STORAGE_LOG), get(STORAGE_STATE), get(STORAGE_SETTING).byPlugin(), get(PLUGINS_DIR), get(PLUGINS), get(STORAGE_DECORATOR));
+    }
+
+    /** Returns the protocol versions and cipher suites of client and peer connections. */
+    public TlsPolicy tlsPolicy() {
+        try {
+            return new TlsPolicy(get(TLS_MIN_VERSION), get(TLS_MAX_VERSION), get(CIPHER_SUITES));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Returns the certificates for client connections. */
+    public TlsConfig clientTls() {
+        return new TlsConfig(get(CERT_FILE), get(KEY_FILE), get(CLIENT_CERT_FILE), get(CLIENT_KEY_FILE), get(TRUSTED_CA_FILE), get(CLIENT_CERT_AUTH), get(CLIENT_CRL_FILE), List.of(), get(CLIENT_CERT_ALLOWED_HOSTNAME), get(CLIENT_SKIP_SAN_VERIFICATION), false);
+    }
+
+    /** Returns the certificates for peer connections. */
+    public TlsConfig peerTls() {
+        var tls = new TlsConfig(get(PEER_CERT_FILE), get(PEER_KEY_FILE), get(PEER_CLIENT_CERT_FILE), get(PEER_CLIENT_KEY_FILE), get(PEER_TRUSTED_CA_FILE), get(PEER_CLIENT_CERT_AUTH), get(PEER_CRL_FILE), get(PEER_CERT_ALLOWED_CN), get(PEER_CERT_ALLOWED_HOSTNAME), get(PEER_SKIP_CLIENT_SAN_VERIFICATION), false);
+        // Without a dedicated CA, a peer's certificate must at least be valid for the discovery
+        // domain.
+        boolean verifyDomain = !get(DISCOVERY_SRV).isEmpty() && tls.trustedCa().isEmpty();
+        return verifyDomain ? tls.withServerName(get(DISCOVERY_SRV)) : tls;
+    }
+
+    /** Returns the rate and concurrency limits. */
+    public List<RequestLimit> requestLimits() {
+        try {
+            return get(LIMITS).stream().map(RequestLimit::parse).toList();
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException("--limits: " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns the settings of distributed tracing, or empty if it is disabled. */
+    public Optional<TracingConfig> tracing() {
+        if (!get(ENABLE_DISTRIBUTED_TRACING)) return Optional.empty();
+        try {
+            return Optional.of(new TracingConfig(get(DISTRIBUTED_TRACING_ADDRESS), get(DISTRIBUTED_TRACING_SERVICE_NAME), get(DISTRIBUTED_TRACING_INSTANCE_ID), get(DISTRIBUTED_TRACING_SAMPLING_RATE)));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }
 
     /**
-     * Operating-system options.
+     * How the process was started. HTTP endpoints expose this, so secrets must be redacted.
      *
-     * @param reusePort whether to set {@code SO_REUSEPORT} on the listeners
-     * @param lockMemory whether to lock the process's memory to prevent swapping
-     * @param defragThresholdMegabytes the reclaimable disk space, in MiB, at which the state store
-     *     is defragmented at start-up; 0 to disable
+     * @param commandLine shown without authentication at {@code /debug/vars}
+     * @param changedFlags the values of the flags that differ from their default, by name
+     * @param productName the name of the distribution
      * @param memoryLimitBytes the limit on the process's memory for which the JVM was sized; 0 if
      *     there is none
      */
-    public record HostOptions(
-            boolean reusePort,
-            boolean lockMemory,
-            long defragThresholdMegabytes,
-            long memoryLimitBytes) {
-        /** etcd's defaults. */
-        public static final HostOptions DEFAULT = new HostOptions(false, false, 0, 0);
-    }
-
-    /**
-     * The policies for all client requests.
-     *
-     * @param limits the rate and concurrency limits
-     * @param admission the admission plugins
-     * @param tracing empty if distributed tracing is disabled
-     */
-    public record Policies(
-            Audit audit,
-            List<RequestLimit> limits,
-            Admission admission,
-            Optional<TracingConfig> tracing) {
-        /** No auditing, limits, admission control or tracing. */
-        public static final Policies DEFAULT =
-                new Policies(Audit.NONE, List.of(), Admission.NONE, Optional.empty());
-
-        public Policies {
-            limits = List.copyOf(limits);
-        }
-    }
-
-    /**
-     * Audit logging settings.
-     *
-     * @param auditAll whether to audit all requests, rather than only writes and denied requests
-     * @param file the audit log file, if any
-     * @param rotation the rotation policy of that file
-     * @param plugin the name of an audit plugin, if any
-     * @param settings the settings of that plugin
-     */
-    public record Audit(
-            boolean auditAll,
-            Optional<Path> file,
-            RotatingFile.RotationConfig rotation,
-            Optional<String> plugin,
-            Map<String, String> settings) {
-        /** Auditing disabled. */
-        public static final Audit NONE =
-                new Audit(
-                        false,
-                        Optional.empty(),
-                        RotatingFile.RotationConfig.parse("{}"),
-                        Optional.empty(),
-                        Map.of());
-
-        public Audit {
-            settings = Map.copyOf(settings);
-        }
-
-        /** Omits the setting values, which may contain passwords. */
-        @Override
-        public String toString() {
-            return "Audit[all=%s, file=%s, plugin=%s, settings=%s]"
-                    .formatted(auditAll, file, plugin, settings.keySet());
-        }
-    }
-
-    /**
-     * Settings of the HTTP endpoints on the client listeners.
-     *
-     * @param corsOrigins the allowed CORS origins; {@code *} allows all. If empty, other origins
-     *     can only read the monitoring endpoints
-     * @param hostWhitelist the names allowed in the Host header; {@code *} allows all
-     * @param gateway whether to serve the v3 API as JSON
-     * @param extensions the optional HTTP APIs, such as the v2 API
-     * @param registry the discovery registry to serve, if any
-     * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
-     *     redacted
-     */
-    public record Http(
-            Set<String> corsOrigins,
-            Set<String> hostWhitelist,
-            boolean gateway,
-            Extensions extensions,
-            Optional<DiscoveryRegistry> registry,
-            List<String> commandLine) {
-        /** etcd's defaults. */
-        public static final Http DEFAULT =
-                new Http(
-                        HttpRoutes.NO_ORIGINS,
-                        HttpRoutes.ANY_HOST,
-                        true,
-                        Extensions.INSTALLED,
-                        Optional.empty());
-
-        public Http {
-            corsOrigins = Set.copyOf(corsOrigins);
-            hostWhitelist = Set.copyOf(hostWhitelist);
-            commandLine = List.copyOf(commandLine);
-        }
-
-        /** Creates the settings for a member that has no command line. */
-        public Http(
-                Set<String> corsOrigins,
-                Set<String> hostWhitelist,
-                boolean gateway,
-                Extensions extensions,
-                Optional<DiscoveryRegistry> registry) {
-            this(corsOrigins, hostWhitelist, gateway, extensions, registry, List.of("etcd"));
-        }
-    }
-
-    /**
-     * The selection of optional HTTP extensions.
-     *
-     * @param enabled by extension name, true to require an extension and false to disable it;
-     *     unlisted extensions are served if installed
-     * @param changedFlags the non-default flags, with secrets redacted, for extensions to display
-     * @param services the service plugins and their listeners
-     * @param productName the name of the product, for extensions to display
-     */
-    public record Extensions(
-            Map<String, Boolean> enabled,
-            Map<String, String> changedFlags,
-            ServicePluginConfig services,
-            String productName) {
+    public record Launch(List<String> commandLine, Map<String, String> changedFlags, String productName, long memoryLimitBytes) {
         /** The name of the standard distribution. */
         public static final String DEFAULT_PRODUCT_NAME = "Quorate";
 
-        /** Serves all installed extensions. */
-        public static final Extensions INSTALLED = new Extensions(Map.of(), Map.of());
+        /** A member that has no command line. */
+        public static final Launch EMBEDDED = new Launch(List.of("etcd"), Map.of(), DEFAULT_PRODUCT_NAME, 0);
 
-        /** Creates a configuration of the standard distribution without service plugins. */
-        public Extensions(Map<String, Boolean> enabled, Map<String, String> changedFlags) {
-            this(enabled, changedFlags, ServicePluginConfig.NONE, DEFAULT_PRODUCT_NAME);
-        }
-
-        public Extensions {
-            enabled = Map.copyOf(enabled);
+        public Launch {
+            commandLine = List.copyOf(commandLine);
             changedFlags = Map.copyOf(changedFlags);
         }
-    }
-
-    /**
-     * A discovery registry for bootstrapping other clusters.
-     *
-     * @param path its path on the client listeners, such as {@code /} or {@code /discovery}
-     * @param url its public URL; empty to derive it from each request
-     */
-    public record DiscoveryRegistry(String path, String url, TokenLimits limits) {
-        public DiscoveryRegistry {
-            if (!path.startsWith("/")) {
-                throw new ConfigException(
-                        "--discovery-service-path \"" + path + "\" must begin with a slash");
-            }
-        }
-    }
-
-    /**
-     * TLS settings, used by the client and peer URLs that have a secure scheme.
-     *
-     * @param client the certificates for client connections
-     * @param clientAuto whether to generate a self-signed client-facing certificate if none is
-     *     configured
-     * @param peer the certificates for peer connections
-     * @param peerAuto whether to generate a self-signed peer certificate if none is configured
-     * @param selfSignedYears the validity of generated certificates
-     * @param tlsPolicy the protocol versions and cipher suites for both
-     */
-    public record Security(
-            TlsConfig client,
-            boolean clientAuto,
-            TlsConfig peer,
-            boolean peerAuto,
-            long selfSignedYears,
-            TlsPolicy tlsPolicy) {
-        /** No TLS, as in etcd's defaults. */
-        public static final Security NONE =
-                new Security(TlsConfig.NONE, false, TlsConfig.NONE, false, 1, TlsPolicy.DEFAULT);
-    }
-
-    /**
-     * A feature gate, as exported in the metrics.
-     *
-     * @param stage {@code ALPHA} or {@code BETA}
-     */
-    public record Feature(String name, String stage, boolean enabled) {}
-
-    /**
-     * The listen and advertised URLs.
-     *
-     * @param listenPeer at least one URL, with an IP address or {@code localhost}
-     * @param listenClient likewise, or Unix domain sockets
-     * @param listenClientHttp HTTP-only listeners; if there are any, {@code listenClient} serves
-     *     only gRPC
-     * @param listenMetrics may be empty
-     * @param advertisePeer may use host names
-     * @param advertiseClient may use host names; may be empty
-     */
-    public record Addresses(
-            List<MemberUrl> listenPeer,
-            List<MemberUrl> listenClient,
-            List<MemberUrl> listenClientHttp,
-            List<MemberUrl> listenMetrics,
-            List<MemberUrl> advertisePeer,
-            List<MemberUrl> advertiseClient) {
-        public Addresses {
-            listenPeer = List.copyOf(listenPeer);
-            listenClient = List.copyOf(listenClient);
-            listenClientHttp = List.copyOf(listenClientHttp);
-            listenMetrics = List.copyOf(listenMetrics);
-            advertisePeer = List.copyOf(advertisePeer);
-            advertiseClient = List.copyOf(advertiseClient);
-            requireBindable(listenPeer);
-            requireBindable(listenClient);
-            requireBindable(listenClientHttp);
-            requireBindable(listenMetrics);
-            for (MemberUrl url : listenClientHttp) {
-                if (listenClient.stream().noneMatch(url::isSameSocket)) continue;
-                throw new ConfigException(
-                        "cannot bind both --listen-client-urls and --listen-client-http-urls on the"
-                                + " same url "
-                                + url);
-            }
-            requireHost(
-                    advertisePeer, "--initial-advertise-peer-urls \"%s\" must be \"host:port\"");
-            requireHost(
-                    advertiseClient,
-                    "--advertise-client-urls \"%s\" must be in the format \"host:port\","
-                            + " \"unix:/path/to/socket\" or \"unixs:/path/to/socket\"");
-        }
-
-        /** Creates addresses on which gRPC and HTTP share the client listeners. */
-        public Addresses(
-                List<MemberUrl> listenPeer,
-                List<MemberUrl> listenClient,
-                List<MemberUrl> listenMetrics,
-                List<MemberUrl> advertisePeer,
-                List<MemberUrl> advertiseClient) {
-            this(
-                    listenPeer,
-                    listenClient,
-                    List.of(),
-                    listenMetrics,
-                    advertisePeer,
-                    advertiseClient);
-        }
-
-        /** Returns the URLs of all client listeners, whether gRPC, HTTP or both. */
-        public List<MemberUrl> allClientListenUrls() {
-            return Stream.concat(listenClient.stream(), listenClientHttp.stream()).toList();
-        }
-
-        /** Rejects host names, because the address that they resolve to may change. */
-        static void requireBindable(List<MemberUrl> urls) {
-            for (MemberUrl url : urls) {
-                if (url.isUnixSocket()
-                        || url.host().equals("localhost")
-                        || isIpLiteral(url.host())) {
-                    continue;
-                }
-                throw new ConfigException("expected IP in URL for binding (" + url.text() + ")");
-            }
-        }
-
-        private static boolean isIpLiteral(String host) {
-            return IpLiteral.parse(IpLiteral.withoutZone(host)).isPresent();
-        }
-
-        private static void requireHost(List<MemberUrl> urls, String messageFormat) {
-            for (MemberUrl url : urls) {
-                if (!url.host().isEmpty()) continue;
-                throw new ConfigException(
-                        messageFormat.formatted(String.join(",", MemberUrl.toStrings(urls)))
-                                + " (unexpected empty host ("
-                                + url.text()
-                                + "))");
-            }
-        }
-    }
-
-    /**
-     * How a member with a new data directory finds its cluster. Ignored once the directory is
-     * initialized.
-     *
-     * @param discovery the name of the discovery plugin
-     * @param settings the settings of that plugin
-     * @param existing whether to join a running cluster ({@code --initial-cluster-state})
-     * @param token the cluster token ({@code --initial-cluster-token})
-     */
-    public record Bootstrap(
-            String discovery, Map<String, String> settings, boolean existing, String token) {
-        /** The discovery plugin for a static member list. */
-        public static final String STATIC = "static";
-
-        /** etcd's default for {@code --initial-cluster}. */
-        public static final String DEFAULT_CLUSTER = "default=http://localhost:2380";
-
-        private static final String INITIAL_CLUSTER_SETTING = "initial-cluster";
-
-        public Bootstrap {
-            settings = Map.copyOf(settings);
-        }
-
-        /**
-         * Creates a bootstrap from a static member list.
-         *
-         * @param initialCluster comma-separated {@code name=url} pairs ({@code --initial-cluster})
-         */
-        public Bootstrap(String initialCluster, boolean existing, String token) {
-            this(STATIC, Map.of(INITIAL_CLUSTER_SETTING, initialCluster), existing, token);
-        }
-
-        /** Returns the static member list, or an empty string for other discovery plugins. */
-        public String initialCluster() {
-            return discovery.equals(STATIC)
-                    ? settings.getOrDefault(INITIAL_CLUSTER_SETTING, "")
-                    : "";
-        }
-
-        /** Omits the setting values, which may contain passwords. */
-        @Override
-        public String toString() {
-            return "Bootstrap[discovery=%s, settings=%s, existing=%s, token=%s]"
-                    .formatted(discovery, settings.keySet(), existing, token);
-        }
-    }
-
-    /**
-     * Raft settings.
-     *
-     * @param snapshotCount the number of applied entries between checkpoints of the state store
-     * @param catchUpEntries the number of log entries retained before a checkpoint for slow
-     *     followers
-     * @param heartbeat the heartbeat interval; must be positive
-     * @param election the election timeout, from five heartbeat intervals to 50 seconds
-     * @param preVote whether to use pre-vote
-     * @param leaseCheckpoint whether the {@code LeaseCheckpoint} feature gate is enabled
-     */
-    public record Raft(
-            long snapshotCount,
-            long catchUpEntries,
-            Duration heartbeat,
-            Duration election,
-            boolean preVote,
-            boolean leaseCheckpoint) {
-        private static final long MAX_ELECTION_MILLIS = 50_000;
-
-        /** etcd's defaults. */
-        public static final Raft DEFAULT =
-                new Raft(
-                        NodeConfig.DEFAULT_SNAPSHOT_COUNT,
-                        NodeConfig.DEFAULT_CATCH_UP_ENTRIES,
-                        NodeConfig.DEFAULT_TICK,
-                        NodeConfig.DEFAULT_TICK.multipliedBy(NodeConfig.DEFAULT_ELECTION_TICKS),
-                        true,
-                        false);
-
-        public Raft {
-            long heartbeatMillis = heartbeat.toMillis();
-            long electionMillis = election.toMillis();
-            requirePositive("--heartbeat-interval", heartbeatMillis);
-            requirePositive("--election-timeout", electionMillis);
-            if (electionMillis / 5 < heartbeatMillis) {
-                throw new ConfigException(
-                        "--election-timeout[%dms] should be at least as 5 times as --heartbeat-interval[%dms]"
-                                .formatted(electionMillis, heartbeatMillis));
-            }
-            if (electionMillis > MAX_ELECTION_MILLIS) {
-                throw new ConfigException(
-                        "--election-timeout[%dms] is too long, and should be set less than %dms"
-                                .formatted(electionMillis, MAX_ELECTION_MILLIS));
-            }
-            if (snapshotCount < 1) {
-                throw new ConfigException("--snapshot-count must be >0 (set to 0)");
-            }
-        }
-
-        /** Returns the election timeout in heartbeat intervals. */
-        public int electionTicks() {
-            return (int) (election.toMillis() / heartbeat.toMillis());
-        }
-
-        private static void requirePositive(String flag, long millis) {
-            if (millis > 0) return;
-            throw new ConfigException(flag + " must be >0 (set to " + millis + "ms)");
-        }
-    }
-
-    /**
-     * Peer transport and membership settings.
-     *
-     * @param transport the name of the transport plugin
-     * @param settings the settings of that plugin
-     * @param strictReconfigCheck whether to reject membership changes that would endanger the
-     *     quorum
-     * @param maxLearners the maximum number of learners, at least 1
-     * @param forceNewCluster whether to restart as a single-member cluster with the existing data
-     * @param electionTickAdvance whether to shorten the first election timeout once peers are
-     *     connected
-     */
-    public record Cluster(
-            String transport,
-            Map<String, String> settings,
-            boolean strictReconfigCheck,
-            int maxLearners,
-            boolean forceNewCluster,
-            boolean electionTickAdvance) {
-        public static final String DEFAULT_TRANSPORT = "tcp";
-
-        /** etcd's defaults. */
-        public static final Cluster DEFAULT =
-                new Cluster(
-                        DEFAULT_TRANSPORT,
-                        Map.of(),
-                        true,
-                        ClusterSettings.DEFAULT_MAX_LEARNERS,
-                        false,
-                        true);
-
-        public Cluster {
-            settings = Map.copyOf(settings);
-            if (maxLearners < 1) {
-                throw new ConfigException("--max-learners must be >0 (set to " + maxLearners + ")");
-            }
-        }
-    }
-
-    /**
-     * Limits and timeouts for client requests.
-     *
-     * @param maxRequestBytes the maximum request size
-     * @param maxTxnOps the maximum number of operations in a transaction
-     * @param maxConcurrentStreams the maximum number of streams per connection
-     * @param keepaliveMinTime the minimum interval between a client's pings; zero for no minimum
-     * @param keepaliveInterval the idle time after which the server pings a client; zero disables
-     *     pings
-     * @param keepaliveTimeout how long to wait for the ping response before closing the connection
-     * @param slowRequestThreshold unary requests that take longer are logged
-     * @param watchProgressInterval the interval between progress notifications for an idle watch
-     * @param extensiveMetrics whether to record a latency histogram for every method
-     */
-    public record Limits(
-            int maxRequestBytes,
-            int maxTxnOps,
-            long maxConcurrentStreams,
-            Duration keepaliveMinTime,
-            Duration keepaliveInterval,
-            Duration keepaliveTimeout,
-            Duration slowRequestThreshold,
-            Duration watchProgressInterval,
-            boolean extensiveMetrics) {
-        /** etcd's defaults. */
-        public static final Limits DEFAULT =
-                new Limits(
-                        NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
-                        128,
-                        0xffff_ffffL,
-                        Duration.ofSeconds(5),
-                        Duration.ofHours(2),
-                        Duration.ofSeconds(20),
-                        Duration.ofMillis(300),
-                        Duration.ofMinutes(10),
-                        false);
     }
 
     /**
@@ -682,4 +238,5 @@ public record ServerConfig(
             return log.equals(state) ? state : state + " (log: " + log + ")";
         }
     }
+
 }

@@ -1,2 +1,2 @@
-/** The immutable, validated configuration of a member, {@link ServerConfig}. */
+/** The immutable configuration of a member, {@link ServerConfig}. */
 package io.quorate.engine.server.config;

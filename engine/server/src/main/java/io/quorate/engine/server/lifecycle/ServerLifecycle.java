@@ -5,9 +5,6 @@ import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.raft.LogSubscriber;
 import io.quorate.spi.storage.StorageException;
 
-import jakarta.inject.Inject;
-import jakarta.inject.Singleton;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -15,7 +12,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * The lifecycle events of one member. Components report and observe them here, so that none needs a
  * reference to the server that owns it. Thread-safe.
  */
-@Singleton
 public final class ServerLifecycle implements NodeListener {
     private final CompletableFuture<Node> startedNode = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -24,8 +20,7 @@ public final class ServerLifecycle implements NodeListener {
     private final AtomicBoolean closing = new AtomicBoolean();
     private volatile LogSubscriber logSubscriber = LogSubscriber.NONE;
 
-    @Inject
-    ServerLifecycle() {}
+    
 
     /** Sets the component that reads the applied entries. Call this before the node starts. */
     public void subscribe(LogSubscriber subscriber) {

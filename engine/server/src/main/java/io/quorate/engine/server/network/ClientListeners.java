@@ -1,5 +1,14 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_MIN_TIME;
+import static io.quorate.engine.node.settings.MemberSettings.GRPC_KEEPALIVE_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_CONCURRENT_STREAMS;
+import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
@@ -23,9 +32,6 @@ import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.lifecycle.ServerLifecycle;
 
-import jakarta.inject.Inject;
-import jakarta.inject.Singleton;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +49,6 @@ import java.util.concurrent.TimeoutException;
  * cluster; the metrics listeners respond immediately. Thread-safe; {@link #start} and {@link
  * #close} block the other methods.
  */
-@Singleton
 public final class ClientListeners implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
@@ -76,8 +81,7 @@ public final class ClientListeners implements AutoCloseable {
     private final List<HttpListener> metricsListeners = new ArrayList<>();
     private final List<GrpcEndpoint> endpoints = new ArrayList<>();
 
-    @Inject
-    ClientListeners(
+    public ClientListeners(
             ServerConfig config,
             ServerTls tls,
             ClientServices services,
@@ -106,7 +110,7 @@ public final class ClientListeners implements AutoCloseable {
      */
     public synchronized void start(ClientSockets sockets) {
         if (lifecycle.isClosing()) return;
-        for (MemberUrl url : config.addresses().listenMetrics()) {
+        for (MemberUrl url : config.get(LISTEN_METRICS_URLS)) {
             metricsListeners.add(startMetricsListener(url));
         }
         for (ListenSocket socket : sockets.client()) {
@@ -142,7 +146,7 @@ public final class ClientListeners implements AutoCloseable {
     /** Starts a gRPC listener, which also serves HTTP unless there are separate HTTP listeners. */
     private HttpListener startClientListener(ListenSocket socket) {
         HttpRouting.Builder routing = HttpRouting.builder();
-        boolean serveHttp = config.addresses().listenClientHttp().isEmpty();
+        boolean serveHttp = config.get(LISTEN_CLIENT_HTTP_URLS).isEmpty();
         if (serveHttp) services.addClientRoutes(routing);
         return listen(
                 socket,
@@ -202,12 +206,11 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     private int connectionsPerListener() {
-        ServerConfig.Addresses addresses = config.addresses();
         return FileDescriptors.connectionsPerListener(
-                addresses.listenClient().size()
-                        + addresses.listenClientHttp().size()
-                        + addresses.listenMetrics().size()
-                        + config.http().extensions().services().listenUrls().size());
+                config.get(LISTEN_CLIENT_URLS).size()
+                        + config.get(LISTEN_CLIENT_HTTP_URLS).size()
+                        + config.get(LISTEN_METRICS_URLS).size()
+                        + config.get(LISTEN_EXTENSION_URLS).size());
     }
 
     private static void logServingTraffic(MemberUrl url, String traffic) {
@@ -221,8 +224,7 @@ public final class ClientListeners implements AutoCloseable {
     }
 
     private GrpcServerSettings connectionSettings() {
-        ServerConfig.Limits limits = config.limits();
-        long maxStreams = limits.maxConcurrentStreams();
+        long maxStreams = config.get(MAX_CONCURRENT_STREAMS);
         return GrpcServerSettings.DEFAULTS
                 .withMemory(memory)
                 .withBuffers(
@@ -230,13 +232,13 @@ public final class ClientListeners implements AutoCloseable {
                         GrpcServerSettings.DEFAULTS.inboundBufferBytes(),
                         STREAM_QUEUE_BYTES,
                         memory.connections().capacityBytes() / OUTBOUND_BUFFER_DIVISOR)
-                .withMaxMessageBytes(ClientServices.maxMessageBytes(limits))
+                .withMaxMessageBytes(services.maxMessageBytes())
                 .withMaxConcurrentStreams(
                         maxStreams == 0 ? GrpcServerSettings.UNLIMITED_STREAMS : maxStreams)
                 .withKeepAlive(
-                        limits.keepaliveMinTime(),
-                        limits.keepaliveInterval(),
-                        limits.keepaliveTimeout());
+                        config.get(GRPC_KEEPALIVE_MIN_TIME),
+                        config.get(GRPC_KEEPALIVE_INTERVAL),
+                        config.get(GRPC_KEEPALIVE_TIMEOUT));
     }
 
     private HttpListener startMetricsListener(MemberUrl url) {
@@ -244,7 +246,7 @@ public final class ClientListeners implements AutoCloseable {
         services.addMetricsRoutes(routing);
         HttpListener listener =
                 listen(
-                        ListenSocket.bind(url, config.hostOptions().reusePort()),
+                        ListenSocket.bind(url, config.get(SOCKET_REUSE_PORT)),
                         tls.client().map(TlsContexts::withClientAddressCheck),
                         routing,
                         Optional.of(HttpHandler.NONE),
@@ -284,6 +286,6 @@ public final class ClientListeners implements AutoCloseable {
         for (HttpListener listener : metricsListeners) listener.close();
         for (GrpcEndpoint endpoint : endpoints) endpoint.close();
         clientListeners.clear();
-        services.closeAuditTrail();
+        
     }
 }

@@ -1,5 +1,19 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_MAX_AGE;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_RATE;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_URL;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
+import static io.quorate.engine.node.settings.SecuritySettings.CORS;
+import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
@@ -15,19 +29,15 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServicePluginConfig;
 import io.quorate.engine.service.discovery.DiscoveryHttpService;
+import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.http.HttpRoutes;
-import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.service.v3.config.ServiceSettings;
-
-import jakarta.inject.Inject;
-import jakarta.inject.Singleton;
 
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -41,8 +51,7 @@ import java.util.function.Function;
  * The APIs that the client listeners serve: the gRPC services, the JSON gateway, the HTTP
  * extensions, the discovery registry and the plain HTTP endpoints. Thread-safe.
  */
-@Singleton
-final class ClientServices {
+public final class ClientServices {
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
 
@@ -57,8 +66,7 @@ final class ClientServices {
     private final HttpHandler httpHandler;
     private final Optional<DiscoveryHttpService> registry;
 
-    @Inject
-    ClientServices(
+    public ClientServices(
             ServerConfig config,
             Node node,
             HttpRoutes routes,
@@ -73,15 +81,15 @@ final class ClientServices {
         this.policies = policies;
         this.services = V3Services.create(node, serviceSettings(), policies, tracer, metrics);
         this.hostNames = extensions.hostNames();
-        this.originPolicy = new OriginPolicy(config.http().corsOrigins(), hostNames);
-        HttpHandler gatewayHandler = config.http().gateway() ? createGateway() : HttpHandler.NONE;
+        this.originPolicy = new OriginPolicy(config.get(CORS), hostNames);
+        HttpHandler gatewayHandler = config.get(ENABLE_GRPC_GATEWAY) ? createGateway() : HttpHandler.NONE;
         HttpHandler filteredGateway =
                 new FilteredHttpHandler(
                         gatewayHandler,
-                        new HostAllowlistFilter(config.http().hostWhitelist()),
-                        new CorsFilter(config.http().corsOrigins(), extensions.hostNames()));
+                        new HostAllowlistFilter(config.get(HOST_WHITELIST)),
+                        new CorsFilter(config.get(CORS), extensions.hostNames()));
         this.httpHandler = filteredGateway.orElse(extensions.open(createExtensionHost(extensions)));
-        this.registry = config.http().registry().map(this::createDiscoveryService);
+        this.registry = createDiscoveryService();
     }
 
     /** Returns the gRPC services, behind the origin check. */
@@ -111,19 +119,19 @@ final class ClientServices {
     /** Returns what the extension listeners share with the client listeners. */
     ServiceHostEnv serviceHostEnv(
             ServerTls tls, int maxConnections, CompletableFuture<Void> ready) {
-        ServicePluginConfig plugins = config.http().extensions().services();
+        
         return new ServiceHostEnv(
-                plugins.listenUrls(),
+                config.get(LISTEN_EXTENSION_URLS),
                 tls.client()
                         .map(contexts ->
                                 contexts.listenerContext(
                                         "rejected connection on extension endpoint")),
-                config.hostOptions().reusePort(),
+                config.get(SOCKET_REUSE_PORT),
                 maxConnections,
-                maxMessageBytes(config.limits()),
-                plugins.timeout(),
+                maxMessageBytes(),
+                config.get(SERVICE_TIMEOUT),
                 new ServiceHostEnv.Origins(
-                        config.http().corsOrigins(), config.http().hostWhitelist(), hostNames),
+                        config.get(CORS), config.get(HOST_WHITELIST), hostNames),
                 services,
                 V3Services.authenticator(node, serviceSettings()),
                 policies.audit(),
@@ -136,28 +144,15 @@ final class ClientServices {
         node.state().watches().close();
     }
 
-    /** Delivers the queued audit records and closes the audit listeners. */
-    void closeAuditTrail() {
-        policies.audit().ifPresent(AuditTrail::close);
-    }
 
     /** Returns the maximum size of a gRPC message. */
-    static int maxMessageBytes(ServerConfig.Limits limits) {
+    int maxMessageBytes() {
         return (int)
-                Math.min(Integer.MAX_VALUE, (long) limits.maxRequestBytes() + GRPC_OVERHEAD_BYTES);
+                Math.min(Integer.MAX_VALUE, (long) config.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES);
     }
 
     private ServiceSettings serviceSettings() {
-        ServerConfig.Limits limits = config.limits();
-        return new ServiceSettings(
-                limits.maxRequestBytes(),
-                limits.maxTxnOps(),
-                config.maintenance().effectiveQuotaBytes(),
-                limits.slowRequestThreshold(),
-                limits.watchProgressInterval(),
-                limits.extensiveMetrics(),
-                config.auth().bcryptCost(),
-                certificateUserMapper());
+        return new ServiceSettings(config.settings(), certificateUserMapper());
     }
 
     /**
@@ -165,24 +160,20 @@ final class ClientServices {
      * --client-cert-auth}.
      */
     private Function<X509Certificate, Optional<String>> certificateUserMapper() {
-        return config.security().client().clientCertAuth()
+        return config.get(CLIENT_CERT_AUTH)
                 ? CommonName::of
                 : certificate -> Optional.empty();
     }
 
-    private DiscoveryHttpService createDiscoveryService(ServerConfig.DiscoveryRegistry registry) {
-        return new DiscoveryHttpService(
-                new KvTokenStore(node),
-                registry.limits(),
-                registry.path(),
-                registry.url(),
-                node.memory().responses());
+    private Optional<DiscoveryHttpService> createDiscoveryService() {
+        if (config.get(DISCOVERY_SERVICE_PATH).isEmpty()) return Optional.empty();
+        return Optional.of(new DiscoveryHttpService(new KvTokenStore(node), new TokenLimits(config.get(DISCOVERY_SERVICE_MAX_AGE), config.get(DISCOVERY_SERVICE_RATE)), config.get(DISCOVERY_SERVICE_PATH), config.get(DISCOVERY_SERVICE_URL), node.memory().responses()));
     }
 
     private HttpHandler createGateway() {
         return new GrpcGateway(
                 services,
-                maxMessageBytes(config.limits()),
+                maxMessageBytes(),
                 node.memory().requests(),
                 this::hasUnusedCertificateUser);
     }
@@ -195,10 +186,10 @@ final class ClientServices {
                 () ->
                         new GrpcGateway(
                                 services,
-                                maxMessageBytes(config.limits()),
+                                maxMessageBytes(),
                                 node.memory().requests(),
                                 request -> false),
-                config.auth().bcryptCost(),
+                config.get(BCRYPT_COST),
                 certificateUserMapper(),
                 extensions::serverInfo);
     }
@@ -209,7 +200,7 @@ final class ClientServices {
      * expects.
      */
     private boolean hasUnusedCertificateUser(HttpRequest request) {
-        if (!config.security().client().clientCertAuth() || !node.state().auth().enabled()) {
+        if (!config.get(CLIENT_CERT_AUTH) || !node.state().auth().enabled()) {
             return false;
         }
         List<Certificate> chain = request.attributes().get(ConnectionAttributes.CERTIFICATES);

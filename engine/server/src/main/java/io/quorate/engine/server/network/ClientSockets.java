@@ -1,6 +1,10 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.api.http.server.ConfigException;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.http.server.ListenSocket;
 import io.quorate.engine.server.config.ServerConfig;
 
@@ -22,12 +26,11 @@ public record ClientSockets(List<ListenSocket> client, List<ListenSocket> httpOn
      * @throws ConfigException if an address cannot be bound
      */
     public static ClientSockets bind(ServerConfig config) {
-        boolean reusePort = config.hostOptions().reusePort();
-        ServerConfig.Addresses addresses = config.addresses();
-        List<ListenSocket> client = ListenSocket.bindAll(addresses.listenClient(), reusePort);
+        boolean reusePort = config.get(SOCKET_REUSE_PORT);
+        List<ListenSocket> client = ListenSocket.bindAll(config.get(LISTEN_CLIENT_URLS), reusePort);
         try {
             return new ClientSockets(
-                    client, ListenSocket.bindAll(addresses.listenClientHttp(), reusePort));
+                    client, ListenSocket.bindAll(config.get(LISTEN_CLIENT_HTTP_URLS), reusePort));
         } catch (ConfigException e) {
             client.forEach(ListenSocket::close);
             throw e;

@@ -1,9 +1,15 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServicePluginConfig;
 import io.quorate.engine.server.plugin.PluginCalls;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.extension.ServiceHost;
@@ -12,34 +18,26 @@ import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.service.ServiceProvider;
 import io.quorate.spi.service.ServiceSet;
 
-import jakarta.inject.Inject;
-import jakarta.inject.Singleton;
-
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
  * The service plugins of a member and their listeners. Without such plugins, this class does
  * nothing, and the jars in {@code lib/service-host} are never opened (ADR 34). Thread-safe.
  */
-@Singleton
 public final class ExtensionListeners implements AutoCloseable {
-    private final ServerConfig serverConfig;
-    private final ServicePluginConfig config;
+    private final ServerConfig config;
     private final PluginRegistry registry;
 
     /** Guarded by this. */
     private @Nullable ServiceHost host;
 
-    @Inject
-    ExtensionListeners(ServerConfig config, PluginRegistry registry) {
-        this.serverConfig = config;
-        this.config = config.http().extensions().services();
+    public ExtensionListeners(ServerConfig config, PluginRegistry registry) {
+        this.config = config;
         this.registry = registry;
     }
 
@@ -49,15 +47,14 @@ public final class ExtensionListeners implements AutoCloseable {
      * @throws ConfigException if a plugin or the host is missing, or a plugin is invalid
      */
     public synchronized void openPlugins() {
-        if (config.plugins().isEmpty()) return;
+        if (config.get(SERVICE_PLUGIN).isEmpty()) return;
         rejectSharedSockets();
         ServiceHost loadedHost =
                 OptionalModules.load(ServiceHost.class, "service-host", "--service-plugin");
         host = loadedHost;
-        new TreeMap<>(config.plugins())
-                .forEach((name, values) -> {
+        for (String name : config.get(SERVICE_PLUGIN).stream().sorted().toList()) {
                     ServiceProvider provider = registry.service(name);
-                    Settings settings = new Settings("service " + name, values);
+                    Settings settings = new Settings("service " + name, config.get(SERVICE_SETTING).of(name));
                     PluginCalls.run(
                             "service",
                             provider,
@@ -66,22 +63,21 @@ public final class ExtensionListeners implements AutoCloseable {
                                 ServiceSet services =
                                         Objects.requireNonNull(
                                                 provider.open(settings), "it returned null");
-                                loadedHost.add(name, services, config.timeout());
+                                loadedHost.add(name, services, config.get(SERVICE_TIMEOUT));
                                 settings.rejectUnknown();
                                 return services;
-                            });
-                });
+});
+}
     }
 
     /**
      * Binding would fail only after storage has been opened, or succeed with {@code SO_REUSEPORT}.
      */
     private void rejectSharedSockets() {
-        ServerConfig.Addresses addresses = serverConfig.addresses();
-        List<MemberUrl> used = new ArrayList<>(addresses.allClientListenUrls());
-        used.addAll(addresses.listenPeer());
-        used.addAll(addresses.listenMetrics());
-        for (MemberUrl url : config.listenUrls()) {
+        List<MemberUrl> used = new ArrayList<>(config.allClientListenUrls());
+        used.addAll(config.get(LISTEN_PEER_URLS));
+        used.addAll(config.get(LISTEN_METRICS_URLS));
+        for (MemberUrl url : config.get(LISTEN_EXTENSION_URLS)) {
             if (url.port() != 0 && used.stream().anyMatch(url::isSameSocket)) {
                 throw new ConfigException(
                         "--listen-extension-urls cannot share "

@@ -1,20 +1,24 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.ENABLE_V2;
+import static io.quorate.engine.node.settings.PolicySettings.ENABLE_CONSOLE;
+import static io.quorate.engine.node.settings.SecuritySettings.CORS;
+import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.HttpHandler;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginOrigin;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
 import io.quorate.engine.service.extension.ServerInfo;
-
-import jakarta.inject.Inject;
-import jakarta.inject.Singleton;
 
 import java.util.Collection;
 import java.util.HashSet;
@@ -25,7 +29,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The HTTP extensions that are installed and enabled. Immutable. */
-@Singleton
 public final class HttpExtensions {
     private final ServerConfig config;
     private final PluginRegistry plugins;
@@ -37,15 +40,28 @@ public final class HttpExtensions {
      * @throws ConfigException if an explicitly enabled extension is missing, or if one is installed
      *     twice
      */
-    @Inject
-    HttpExtensions(ServerConfig config, PluginRegistry plugins) {
+    public HttpExtensions(ServerConfig config, PluginRegistry plugins) {
         this.config = config;
         this.plugins = plugins;
         this.enabledExtensions =
                 selectEnabled(
                         ServiceLoader.load(
                                 HttpExtension.class, HttpExtensions.class.getClassLoader()),
-                        config.http().extensions().enabled());
+                        explicitChoices());
+    }
+
+    /**
+     * Returns, by extension name, true to require an extension and false to disable it. An extension
+     * is required only if its flag is set explicitly, because a custom build may omit an extension
+     * that is enabled by default.
+     */
+    private Map<String, Boolean> explicitChoices() {
+        Map<String, Boolean> enabledByName = new TreeMap<>();
+        Map.of("console", ENABLE_CONSOLE, "v2", ENABLE_V2).forEach((name, setting) -> {
+            boolean isEnabled = config.get(setting);
+            if (!isEnabled || config.settings().isSet(setting)) enabledByName.put(name, isEnabled);
+        });
+        return enabledByName;
     }
 
     static Collection<HttpExtension> selectEnabled(
@@ -77,14 +93,14 @@ public final class HttpExtensions {
 
     /** Opens the extensions, each behind the host allowlist and the CORS policy. */
     HttpHandler open(ExtensionHost host) {
-        HostAllowlistFilter hostFilter = new HostAllowlistFilter(config.http().hostWhitelist());
+        HostAllowlistFilter hostFilter = new HostAllowlistFilter(config.get(HOST_WHITELIST));
         HttpHandler combinedHandler = HttpHandler.NONE;
         for (HttpExtension extension : enabledExtensions) {
             CorsFilter cors =
                     extension.allowsCors()
-                            ? new CorsFilter(config.http().corsOrigins(), hostNames())
+                            ? new CorsFilter(config.get(CORS), hostNames())
                             : CorsFilter.sameOriginOnly(hostNames());
-            boolean explicit = config.http().extensions().enabled().containsKey(extension.name());
+            boolean explicit = explicitChoices().containsKey(extension.name());
             HttpHandler handler = explicit ? extension.openEagerly(host) : extension.open(host);
             combinedHandler =
                     new FilteredHttpHandler(handler, hostFilter, cors).orElse(combinedHandler);
@@ -94,9 +110,9 @@ public final class HttpExtensions {
 
     /** Returns the configured names by which clients reach the member, without ports. */
     Set<String> hostNames() {
-        Set<String> names = new HashSet<>(config.http().hostWhitelist());
+        Set<String> names = new HashSet<>(config.get(HOST_WHITELIST));
         names.remove("*");
-        for (MemberUrl url : config.addresses().advertiseClient()) names.add(url.host());
+        for (MemberUrl url : config.get(ADVERTISE_CLIENT_URLS)) names.add(url.host());
         return Set.copyOf(names);
     }
 
@@ -104,11 +120,11 @@ public final class HttpExtensions {
     ServerInfo serverInfo() {
         return new ServerInfo(
                 config.dataDir(),
-                config.maintenance().effectiveQuotaBytes(),
+                MemberSettings.effectiveQuotaBytes(config.settings()),
                 hostNames(),
                 plugins.list().stream().map(HttpExtensions::toPluginInfo).toList(),
-                config.http().extensions().changedFlags(),
-                config.http().extensions().productName(),
+                config.launch().changedFlags(),
+                config.launch().productName(),
                 config.storage().backendName(),
                 enabledExtensions.stream()
                         .map(HttpExtension::name)

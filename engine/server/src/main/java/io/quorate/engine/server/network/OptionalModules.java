@@ -1,6 +1,6 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.plugin.PluginOrigin;
 
 import java.lang.module.Configuration;

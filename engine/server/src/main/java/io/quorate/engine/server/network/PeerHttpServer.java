@@ -7,9 +7,6 @@ import io.quorate.api.http.server.StreamHttpServer;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.spi.transport.HttpFallback;
 
-import jakarta.inject.Inject;
-import jakarta.inject.Singleton;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -23,15 +20,13 @@ import java.util.concurrent.TimeoutException;
  * it hands over each accepted connection that speaks HTTP. These endpoints are not reachable on any
  * other listener.
  */
-@Singleton
 public final class PeerHttpServer implements HttpFallback, AutoCloseable {
     private static final long START_TIMEOUT_SECONDS = 30;
 
     private final CompletableFuture<StreamHttpServer> server = new CompletableFuture<>();
     private final ServerMemory memory;
 
-    @Inject
-    PeerHttpServer(MemoryBudget budget) {
+    public PeerHttpServer(MemoryBudget budget) {
         // Requests of peers may use the reserve.
         this.memory =
                 new ServerMemory(

@@ -1,8 +1,14 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT_SETTING;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.node.Node;
@@ -25,9 +31,6 @@ import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
 
-import jakarta.inject.Inject;
-import jakarta.inject.Singleton;
-
 import org.jspecify.annotations.Nullable;
 
 import java.net.InetSocketAddress;
@@ -45,7 +48,6 @@ import javax.net.ssl.SSLSocketFactory;
  * Connects the node to the configured transport plugin, which owns the peer listeners, and to
  * {@code rafthttp} for the peers that use another transport.
  */
-@Singleton
 public final class PeerNetwork implements TransportFactory {
     private static final String FALLBACK_TRANSPORT = "rafthttp";
 
@@ -74,8 +76,7 @@ public final class PeerNetwork implements TransportFactory {
      *
      * @throws ConfigException if the transport is not installed or cannot serve the peer URLs
      */
-    @Inject
-    PeerNetwork(
+    public PeerNetwork(
             ServerConfig config,
             MemoryBudget memory,
             PluginRegistry plugins,
@@ -83,13 +84,13 @@ public final class PeerNetwork implements TransportFactory {
             ServerTls serverTls,
             MetricRegistry metrics,
             PeerHttpServer httpFallback) {
-        this.provider = plugins.transport(config.cluster().transport());
+        this.provider = plugins.transport(config.get(TRANSPORT));
         this.fallbackProvider =
                 provider.supportsEtcdPeers()
                         ? Optional.empty()
                         : plugins.findTransport(FALLBACK_TRANSPORT);
-        this.settings = config.cluster().settings();
-        this.listenUrls = config.addresses().listenPeer();
+        this.settings = config.get(TRANSPORT_SETTING).of(config.get(TRANSPORT));
+        this.listenUrls = config.get(LISTEN_PEER_URLS);
         this.tcpUrls = listenUrls.stream().filter(url -> !url.isUnixSocket()).toList();
         this.unixUrls = listenUrls.stream().filter(MemberUrl::isUnixSocket).toList();
         if (!unixUrls.isEmpty() && !provider.supportsUnixSockets()) {
@@ -97,19 +98,19 @@ public final class PeerNetwork implements TransportFactory {
                     "cannot listen on %s: transport \"%s\" does not support Unix domain sockets; use http or https peer URLs, or --transport=tcp"
                             .formatted(unixUrls.getFirst(), provider.name()));
         }
-        this.reusePort = config.hostOptions().reusePort();
+        this.reusePort = config.get(SOCKET_REUSE_PORT);
         // Raft's flow control normally keeps a queue well below this limit.
         this.sendQueueBytes =
                 Math.max(
                         memory.raft().capacityBytes() / 2,
-                        Math.max(4L << 20, 3L * config.limits().maxRequestBytes()));
+                        Math.max(4L << 20, 3L * config.get(MAX_REQUEST_BYTES)));
         // Each connection has a platform thread, whose stack is outside the heap.
         this.maxInboundConnections = Math.clamp(memory.heapBytes() / (3 << 20), 80, 1024);
         // An entry is copied about six times between the socket and the state store. The limit does
         // not depend on --max-request-bytes alone, because a peer's may be larger.
         this.maxReceiveBytes =
                 Math.clamp(
-                        Math.max(memory.heapBytes() / 16, 2L * config.limits().maxRequestBytes()),
+                        Math.max(memory.heapBytes() / 16, 2L * config.get(MAX_REQUEST_BYTES)),
                         4 << 20,
                         512 << 20);
         this.serverTls = serverTls;

@@ -1,14 +1,20 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG_CALLS;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG_ROTATION_CONFIG_JSON;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
+import static io.quorate.engine.node.settings.PolicySettings.AUDIT_SETTING;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Audit;
 import io.quorate.engine.server.plugin.PluginCalls;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.FileAuditListener;
+import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.audit.AuditListener;
@@ -19,6 +25,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -40,29 +47,30 @@ public final class RequestPoliciesFactory {
             PluginRegistry plugins,
             MemoryBudget memory,
             MetricRegistry metrics) {
-        ServerConfig.Policies policies = config.policies();
+        List<RequestLimit> limits = config.requestLimits();
         Map<String, AuditListener> listeners = new LinkedHashMap<>();
-        Audit audit = policies.audit();
+        
         // Open the plugin first, so that its errors are reported before a file is created.
-        audit.plugin().ifPresent(name -> listeners.put(name, openPlugin(name, audit, plugins)));
-        audit.file().ifPresent(file -> listeners.put("file", openFile(file, audit)));
+        String plugin = config.get(AUDIT_PLUGIN);
+        if (!plugin.isEmpty()) listeners.put(plugin, openPlugin(plugin, config, plugins));
+        config.get(AUDIT_LOG).ifPresent(file -> listeners.put("file", openFile(file, config)));
         return new RequestPolicies(
                 listeners.isEmpty()
                         ? Optional.empty()
                         : Optional.of(
                                 new AuditTrail(
-                                        audit.auditAll(),
+                                        config.get(AUDIT_LOG_CALLS).equals("all"),
                                         listeners,
                                         memory.auxiliaryBytes(),
                                         metrics)),
-                policies.limits().isEmpty()
+                limits.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(new RequestLimiter(policies.limits(), metrics)));
+                        : Optional.of(new RequestLimiter(limits, metrics)));
     }
 
-    private static AuditListener openPlugin(String name, Audit audit, PluginRegistry plugins) {
+    private static AuditListener openPlugin(String name, ServerConfig config, PluginRegistry plugins) {
         AuditProvider provider = plugins.audit(name);
-        Settings settings = new Settings("audit " + name, audit.settings());
+        Settings settings = new Settings("audit " + name, config.get(AUDIT_SETTING).of(name));
         return PluginCalls.run(
                 "audit",
                 provider,
@@ -74,9 +82,9 @@ public final class RequestPoliciesFactory {
                 });
     }
 
-    private static AuditListener openFile(Path path, Audit audit) {
+    private static AuditListener openFile(Path path, ServerConfig config) {
         try {
-            return new FileAuditListener(path, audit.rotation(), InstantSource.system());
+            return new FileAuditListener(path, config.get(AUDIT_LOG_ROTATION_CONFIG_JSON), InstantSource.system());
         } catch (IOException e) {
             throw new ConfigException(
                     "cannot write the audit log "

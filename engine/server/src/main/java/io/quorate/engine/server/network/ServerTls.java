@@ -1,16 +1,21 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
+import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.SelfSignedCertificates;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Security;
 import io.quorate.spi.transport.TransportTls;
 
 import java.io.IOException;
@@ -52,24 +57,23 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
      *     certificate
      */
     public static ServerTls of(ServerConfig config) {
-        Security security = config.security();
-        ServerConfig.Addresses addresses = config.addresses();
+        
         ListenerGroup peerListeners =
                 new ListenerGroup(
                         "peer",
-                        security.peer(),
-                        security.peerAuto(),
-                        addresses.listenPeer(),
+                        config.peerTls(),
+                        config.get(PEER_AUTO_TLS),
+                        config.get(LISTEN_PEER_URLS),
                         "HTTP",
                         "--peer-client-cert-auth");
         ListenerGroup clientListeners =
                 new ListenerGroup(
                         "client",
-                        security.client(),
-                        security.clientAuto(),
+                        config.clientTls(),
+                        config.get(AUTO_TLS),
                         Stream.concat(
-                                        addresses.allClientListenUrls().stream(),
-                                        config.http().extensions().services().listenUrls().stream())
+                                        config.allClientListenUrls().stream(),
+                                        config.get(LISTEN_EXTENSION_URLS).stream())
                                 .toList(),
                         "http or unix",
                         "--client-cert-auth");
@@ -92,7 +96,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                                 + " with HTTPS scheme");
             }
         }
-        if (addresses.listenMetrics().stream().anyMatch(MemberUrl::isSecure) && client.isEmpty()) {
+        if (config.get(LISTEN_METRICS_URLS).stream().anyMatch(MemberUrl::isSecure) && client.isEmpty()) {
             throw new ConfigException(
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics"
                             + " secure url");
@@ -102,11 +106,11 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
 
     private static Optional<TlsContexts> loadContexts(ListenerGroup group, ServerConfig config) {
         try {
-            config.security().tlsPolicy().checkCipherSuites();
+            config.tlsPolicy().checkCipherSuites();
             TlsConfig tlsConfig = resolveTlsConfig(group, config);
             warnAboutPlaintextUrls(group, tlsConfig);
             if (tlsConfig.isEmpty()) return Optional.empty();
-            TlsContexts contexts = new TlsContexts(tlsConfig, config.security().tlsPolicy());
+            TlsContexts contexts = new TlsContexts(tlsConfig, config.tlsPolicy());
             LOG.log(
                     INFO,
                     "starting with " + group.name + " TLS",
@@ -114,7 +118,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                             "tls-info",
                             tlsConfig.toString(),
                             "cipher-suites",
-                            config.security().tlsPolicy().cipherSuites()));
+                            config.tlsPolicy().cipherSuites()));
             return Optional.of(contexts);
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);
@@ -136,7 +140,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                         .toList();
         return TlsConfig.forSelfSigned(
                 SelfSignedCertificates.loadOrGenerate(
-                        directory, hosts, config.security().selfSignedYears()));
+                        directory, hosts, config.get(SELF_SIGNED_CERT_VALIDITY)));
     }
 
     /** Warns about plaintext URLs for which certificates are configured. */

@@ -1,8 +1,8 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.tracing.TracerProvider;

@@ -2,8 +2,8 @@ package io.quorate.engine.server.offline;
 
 import static java.lang.System.Logger.Level.INFO;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;

@@ -1,6 +1,6 @@
 package io.quorate.engine.server.offline;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.format.BackupReader;

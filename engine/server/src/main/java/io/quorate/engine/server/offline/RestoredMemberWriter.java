@@ -1,10 +1,10 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.raft.protocol.EntryType;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
@@ -9,6 +9,7 @@ import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.formats.bbolt.SnapshotStatus;
 import io.quorate.engine.formats.datadir.EtcdDataDirectory;
+import io.quorate.engine.node.settings.ClusteringSettings;
 import io.quorate.engine.server.compat.ScratchFile;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -48,7 +49,7 @@ public final class SnapshotRestore {
     public static final String DEFAULT_PEER_URL = "http://localhost:2380";
 
     /** The default initial cluster, which has a single member. */
-    public static final String DEFAULT_CLUSTER = ServerConfig.Bootstrap.DEFAULT_CLUSTER;
+    public static final String DEFAULT_CLUSTER = ClusteringSettings.INITIAL_CLUSTER.defaultValue();
 
     private final Request request;
     private final BiConsumer<String, Map<String, Object>> log;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;

@@ -1,6 +1,6 @@
 package io.quorate.engine.server.offline;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.spi.storage.RaftLog;

@@ -1,18 +1,22 @@
 package io.quorate.engine.server.plugin;
 
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.admission.AdmissionChain;
-import io.quorate.engine.server.config.Admission;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.admission.AdmissionController;
 import io.quorate.spi.admission.AdmissionProvider;
 import io.quorate.spi.plugin.Settings;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
@@ -32,9 +36,9 @@ public final class AdmissionChainFactory {
      */
     public static Optional<AdmissionChain> open(
             ServerConfig config, PluginRegistry registry, MetricRegistry metrics) {
-        Admission admission = config.policies().admission();
-        if (admission.plugins().isEmpty()) return Optional.empty();
-        String transport = config.cluster().transport();
+        List<String> names = config.get(ADMISSION_PLUGIN);
+        if (names.isEmpty()) return Optional.empty();
+        String transport = config.get(TRANSPORT);
         if (registry.transport(transport).supportsEtcdPeers()) {
             throw new ConfigException(
                     "--admission-plugin cannot be used with --transport=%s, because etcd members would accept any write; replace all etcd members and change the transport first"
@@ -42,19 +46,19 @@ public final class AdmissionChainFactory {
         }
         SequencedMap<String, AdmissionController> controllers = new LinkedHashMap<>();
         try {
-            for (String name : admission.plugins()) {
-                Map<String, String> values = admission.settings().getOrDefault(name, Map.of());
-                open(registry.admission(name), values, controllers);
+            for (String name : names) {
+                
+                open(registry.admission(name), config.get(ADMISSION_SETTING).of(name), controllers);
             }
         } catch (RuntimeException e) {
-            new AdmissionChain(controllers, admission.timeout(), metrics).close();
+            new AdmissionChain(controllers, config.get(ADMISSION_TIMEOUT), metrics).close();
             throw e;
         }
         LOG.log(
                 System.Logger.Level.INFO,
                 "enabled admission plugins",
-                LogFields.of("plugins", admission.plugins()));
-        return Optional.of(new AdmissionChain(controllers, admission.timeout(), metrics));
+                LogFields.of("plugins", names));
+        return Optional.of(new AdmissionChain(controllers, config.get(ADMISSION_TIMEOUT), metrics));
     }
 
     /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */

@@ -1,11 +1,15 @@
 package io.quorate.engine.server.plugin;
 
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESSION_TTL;
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.auth.AuthenticationPlugins;
-import io.quorate.engine.server.config.ExternalAuth;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.authentication.AuthenticationProvider;
 import io.quorate.spi.authentication.Authenticator;
@@ -30,9 +34,9 @@ public final class AuthenticationPluginsFactory {
      */
     public static Optional<AuthenticationPlugins> open(
             ServerConfig config, PluginRegistry registry, MemoryBudget memory) {
-        if (config.auth().external().isEmpty()) return Optional.empty();
-        ExternalAuth external = config.auth().external().get();
-        String transport = config.cluster().transport();
+        if (config.get(AUTHENTICATION_PLUGIN).isEmpty()) return Optional.empty();
+        
+        String transport = config.get(TRANSPORT);
         if (registry.transport(transport).supportsEtcdPeers()) {
             throw new ConfigException(
                     "--authentication-plugin cannot be used with --transport=%s, because etcd members cannot authorize external users; replace all etcd members and change the transport first"
@@ -40,15 +44,15 @@ public final class AuthenticationPluginsFactory {
         }
         SequencedMap<String, Authenticator> authenticators = new LinkedHashMap<>();
         try {
-            for (String name : external.plugins()) {
-                Map<String, String> values = external.settings().getOrDefault(name, Map.of());
+            for (String name : config.get(AUTHENTICATION_PLUGIN)) {
+                Map<String, String> values = config.get(AUTHENTICATION_SETTING).of(name);
                 open(registry.authentication(name), values, authenticators);
             }
         } catch (RuntimeException e) {
-            newChain(authenticators, external, memory).close();
+            newChain(authenticators, config, memory).close();
             throw e;
         }
-        return Optional.of(newChain(authenticators, external, memory));
+        return Optional.of(newChain(authenticators, config, memory));
     }
 
     /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
@@ -72,12 +76,12 @@ public final class AuthenticationPluginsFactory {
 
     private static AuthenticationPlugins newChain(
             SequencedMap<String, Authenticator> authenticators,
-            ExternalAuth external,
+            ServerConfig config,
             MemoryBudget memory) {
         return new AuthenticationPlugins(
                 authenticators,
-                external.timeout(),
-                external.sessionTtl(),
+                config.get(AUTHENTICATION_TIMEOUT),
+                config.get(AUTHENTICATION_SESSION_TTL),
                 memory.auxiliaryBytes() / 2,
                 InstantSource.system(),
                 System::nanoTime);

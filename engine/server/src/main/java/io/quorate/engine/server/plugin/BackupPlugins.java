@@ -1,6 +1,6 @@
 package io.quorate.engine.server.plugin;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.backup.BackupStoreProvider;
 import io.quorate.spi.plugin.Settings;

@@ -1,13 +1,17 @@
 package io.quorate.engine.server.plugin;
 
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static java.lang.System.Logger.Level.INFO;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.backup.capture.BackupPolicy;
 import io.quorate.engine.backup.capture.ContinuousBackup;
-import io.quorate.engine.server.config.BackupConfig;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
@@ -25,31 +29,33 @@ public final class ContinuousBackupFactory {
     /**
      * Opens the store without accessing it. The caller must close the result.
      *
+     * @return empty if no backup is configured
      * @throws ConfigException if the URL or a setting is invalid, the URL is in the data directory,
      *     a plugin is missing, or the member's storage decorator does not support backups
      */
-    public static ContinuousBackup open(
-            BackupConfig config,
-            ServerConfig server,
+    public static Optional<ContinuousBackup> open(ServerConfig config,
             PluginRegistry plugins,
             MemoryBudget memory,
             MetricRegistry metrics) {
-        ServerConfig.Storage storage = server.storage();
+        String url = config.get(BACKUP_URL);
+        if (url.isEmpty()) return Optional.empty();
+        var policy = new BackupPolicy(config.get(BACKUP_SNAPSHOT_INTERVAL), config.get(BACKUP_RETENTION));
+        ServerConfig.Storage storage = config.storage();
         Optional<BackupDecorator> decorator =
                 Optional.of(StorageName.of(storage, Part.LOG))
                         .filter(StorageName::isDecorated)
                         .map(name ->
                                 BackupPlugins.decorator(
                                         plugins, name.decorator(), storage.settings()));
-        BackupStore store = BackupPlugins.openStore(plugins, config.url(), config.settings());
+        BackupStore store = BackupPlugins.openStore(plugins, url, config.get(BACKUP_SETTING).byPlugin());
         try {
             BackupLocation.requireOutside(
-                    BackupPlugins.parseUrl(config.url()),
+                    BackupPlugins.parseUrl(url),
                     List.of(
-                            server.dataDir(),
-                            server.memberDir(),
-                            server.stateDir(),
-                            server.logDir()));
+                            config.dataDir(),
+                            config.memberDir(),
+                            config.stateDir(),
+                            config.logDir()));
         } catch (ConfigException e) {
             store.close();
             throw e;
@@ -59,13 +65,13 @@ public final class ContinuousBackupFactory {
                 "configured continuous backup",
                 LogFields.of(
                         "backup-url",
-                        config.url(),
+                        url,
                         "encrypted",
                         decorator.isPresent(),
                         "snapshot-interval",
-                        config.policy().snapshotInterval().toSeconds() + "s",
+                        policy.snapshotInterval().toSeconds() + "s",
                         "retention",
-                        config.policy().retention().toSeconds() + "s"));
-        return new ContinuousBackup(store, decorator, config.policy(), memory, metrics);
+                        policy.retention().toSeconds() + "s"));
+        return Optional.of(new ContinuousBackup(store, decorator, policy, memory, metrics));
     }
 }

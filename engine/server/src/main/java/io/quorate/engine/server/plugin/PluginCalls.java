@@ -1,7 +1,7 @@
 package io.quorate.engine.server.plugin;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.storage.DecoratedStorageProvider;

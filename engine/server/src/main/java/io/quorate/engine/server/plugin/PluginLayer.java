@@ -1,6 +1,6 @@
 package io.quorate.engine.server.plugin;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 
 import java.io.IOException;
 import java.lang.module.Configuration;

@@ -1,7 +1,7 @@
 package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ClosestMatch;
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.admission.AdmissionProvider;

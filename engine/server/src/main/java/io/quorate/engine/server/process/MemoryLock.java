@@ -1,6 +1,6 @@
 package io.quorate.engine.server.process;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,14 @@
 package io.quorate.engine.server.process;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.model.Member;
@@ -37,7 +40,7 @@ public final class ResourceLimits {
      * @throws ConfigException if the memory limit or the file descriptor limit is too low to run
      */
     public static void check(ServerConfig config, MemoryBudget memory) {
-        int maxRequestBytes = config.limits().maxRequestBytes();
+        int maxRequestBytes = config.get(MAX_REQUEST_BYTES);
         if (maxRequestBytes > RECOMMENDED_MAX_REQUEST_BYTES) {
             LOG.log(
                     WARNING,
@@ -48,9 +51,9 @@ public final class ResourceLimits {
                             "recommended-request-bytes",
                             RECOMMENDED_MAX_REQUEST_BYTES));
         }
-        checkMemory(config.hostOptions().memoryLimitBytes(), memory.heapBytes(), maxRequestBytes);
+        checkMemory(config.launch().memoryLimitBytes(), memory.heapBytes(), maxRequestBytes);
         checkFileDescriptors(FileDescriptors.limit());
-        checkAttributes(config.name(), MemberUrl.toStrings(config.addresses().advertiseClient()));
+        checkAttributes(config.get(NAME), MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
     }
 
     /** Checks that the member can publish its attributes, without which it never becomes ready. */

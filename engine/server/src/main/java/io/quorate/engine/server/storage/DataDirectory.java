@@ -1,8 +1,8 @@
 package io.quorate.engine.server.storage;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.schema.Keyspaces;

@@ -1,7 +1,9 @@
 package io.quorate.engine.server.storage;
 
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.spi.storage.StorageException;
@@ -44,7 +46,7 @@ public record MemberDescriptor(String log, String state, String transport) {
 
     /** Returns the plugins that a configuration selects. */
     public static MemberDescriptor of(ServerConfig config) {
-        return of(config.storage(), config.cluster().transport());
+        return of(config.storage(), config.get(TRANSPORT));
     }
 
     /** Returns the selected storage plugins with the given transport. */

@@ -1,5 +1,7 @@
 package io.quorate.engine.server.storage;
 
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.FormatMarker;
@@ -36,7 +38,7 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
     private static final Pattern ETCD_SEGMENT = Pattern.compile("[0-9a-f]{16}-[0-9a-f]{16}\\.wal");
 
     public static MemberLayout of(ServerConfig config) {
-        return new MemberLayout(config.dataDir(), config.walDir());
+        return new MemberLayout(config.dataDir(), config.get(WAL_DIR));
     }
 
     public Path memberDir() {

@@ -1,6 +1,6 @@
 package io.quorate.engine.server.storage;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageException;

@@ -2,9 +2,9 @@ package io.quorate.engine.server.storage;
 
 import static io.quorate.engine.server.storage.MemberLayout.canonical;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.StorageException;
 

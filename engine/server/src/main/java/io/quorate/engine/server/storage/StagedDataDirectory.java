@@ -2,8 +2,8 @@ package io.quorate.engine.server.storage;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.NioFileIo;

@@ -1,16 +1,19 @@
 package io.quorate.engine.server.takeover;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.formats.datadir.EtcdMember;
+import io.quorate.engine.node.settings.ClusteringSettings;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
@@ -189,13 +192,13 @@ public final class Takeover {
     }
 
     private String restoreAdvice() {
-        String members = config.bootstrap().initialCluster();
-        String peerUrls = String.join(",", MemberUrl.toStrings(config.addresses().advertisePeer()));
+        String members = config.discovery().initialCluster();
+        String peerUrls = String.join(",", MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)));
         String flags =
-                members.isEmpty() || members.equals(ServerConfig.Bootstrap.DEFAULT_CLUSTER)
+                members.isEmpty() || members.equals(ClusteringSettings.INITIAL_CLUSTER.defaultValue())
                         ? ""
                         : " --name %s --initial-cluster %s --initial-advertise-peer-urls %s"
-                                .formatted(config.name(), members, peerUrls);
+                                .formatted(config.get(NAME), members, peerUrls);
         return ("convert the data with \"etcdutl snapshot restore %1$s --data-dir %1$s.new%2$s\","
                         + " and start this server with --data-dir %1$s.new")
                 .formatted(layout.dataDir(), flags);

@@ -1,19 +1,20 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.api.dns.testing.FakeNameServer.Service;
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,7 +51,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
             Map<String, String> settings =
                     Map.of("srv", "example.com", "name-server", nameServer.url());
             nameServer.serve(srvName, records.toArray(Service[]::new)).rotateRecords();
-            assertOneCluster(startAll(new Bootstrap("dns", settings, false, "t")));
+            assertOneCluster(startAll(new Bootstrap("dns", settings, "t")));
         }
     }
 
@@ -66,7 +67,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
         }
         for (String name : MEMBER_NAMES) reservePeerUrl(name);
         Map<String, String> settings = Map.of("token", "t", "endpoints", endpoint);
-        Bootstrap bootstrap = new Bootstrap("token", settings, false, "unused");
+        Bootstrap bootstrap = new Bootstrap("token", settings, "unused");
         List<EtcdServer> servers = startAll(bootstrap);
         assertOneCluster(servers);
 
@@ -104,18 +105,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
     }
 
     private ServerConfig config(String name, Bootstrap bootstrap) {
-        ServerConfig defaults = config(name, name, false, Cluster.DEFAULT);
-        return new ServerConfig(
-                name,
-                defaults.dataDir(),
-                defaults.walDir(),
-                defaults.addresses(),
-                bootstrap,
-                defaults.raft(),
-                defaults.limits(),
-                defaults.maintenance(),
-                defaults.storage(),
-                defaults.cluster());
+return TestConfigs.withDiscovery(config(name, name, false), bootstrap.plugin, bootstrap.settings).with(INITIAL_CLUSTER_TOKEN, bootstrap.token);
     }
 
     private void assertOneCluster(List<EtcdServer> servers) throws Exception {
@@ -135,4 +125,6 @@ final class DiscoveredClusterIT extends ClusterTestBase {
         server.node().state().members().forEach(member -> names.add(member.name()));
         return names;
     }
+
+    private record Bootstrap(String plugin, Map<String, String> settings, String token) {}
 }

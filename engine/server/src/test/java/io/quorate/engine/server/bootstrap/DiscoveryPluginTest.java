@@ -1,22 +1,17 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Tests bootstrapping with a third-party discovery plugin. */
@@ -87,19 +81,6 @@ class DiscoveryPluginTest {
     }
 
     private ServerConfig config(String pluginsDirName, Map<String, String> settings) {
-        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> advertisedUrls = MemberUrl.parseList(PEER_URL);
-        return new ServerConfig(
-                "a",
-                directory.resolve("data"),
-                Optional.empty(),
-                new Addresses(anyPort, anyPort, List.of(), advertisedUrls, advertisedUrls),
-                new Bootstrap("acme", settings, false, "t"),
-                Raft.DEFAULT,
-                Limits.DEFAULT,
-                MaintenanceConfig.DEFAULT,
-                new Storage(
-                        "file", "file", Map.of(), Optional.of(directory.resolve(pluginsDirName))),
-                Cluster.DEFAULT);
+return TestConfigs.withDiscovery(TestConfigs.singleMember(directory.resolve("data"), "file"), "acme", settings).with(INITIAL_ADVERTISE_PEER_URLS, PEER_URL).with(PLUGINS_DIR, directory.resolve(pluginsDirName));
     }
 }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.spi.discovery.InitialCluster;
 
 import org.junit.jupiter.api.Tag;

@@ -1,31 +1,19 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
-import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.server.EtcdServer;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Auth;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.DiscoveryRegistry;
-import io.quorate.engine.server.config.ServerConfig.HostOptions;
-import io.quorate.engine.server.config.ServerConfig.Http;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Security;
-import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.spi.discovery.DiscoveryProvider;
@@ -57,35 +45,9 @@ class RegistryDiscoveryTest extends DiscoveryContract {
 
     @BeforeAll
     static void startDiscoveryService() throws Exception {
-        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> peerUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         service =
                 EtcdServer.start(
-                        new ServerConfig(
-                                "service",
-                                directory,
-                                Optional.empty(),
-                                new Addresses(anyPort, anyPort, List.of(), peerUrls, peerUrls),
-                                new Bootstrap("service=http://127.0.0.1:2380", false, "t"),
-                                Raft.DEFAULT,
-                                Limits.DEFAULT,
-                                MaintenanceConfig.DEFAULT,
-                                Storage.of("memory"),
-                                Cluster.DEFAULT,
-                                new Http(
-                                        Http.DEFAULT.corsOrigins(),
-                                        Http.DEFAULT.hostWhitelist(),
-                                        true,
-                                        Http.DEFAULT.extensions(),
-                                        Optional.of(
-                                                new DiscoveryRegistry(
-                                                        "/registry", "", TokenLimits.DEFAULT))),
-                                Security.NONE,
-                                Auth.DEFAULT,
-                                HostOptions.DEFAULT,
-                                ServerConfig.Policies.DEFAULT,
-                                Optional.empty(),
-                                List.of()));
+                        TestConfigs.singleMember(directory, "memory").with(DISCOVERY_SERVICE_PATH, "/registry"));
         service.ready().get(60, TimeUnit.SECONDS);
     }
 

@@ -6,14 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
-import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.server.EtcdServer;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
@@ -46,19 +40,9 @@ class TokenDiscoveryTest extends DiscoveryContract {
 
     @BeforeAll
     static void startDiscoveryService() throws Exception {
-        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> peerUrls = MemberUrl.parseList("http://127.0.0.1:2380");
         service =
                 EtcdServer.start(
-                        new ServerConfig(
-                                "service",
-                                directory,
-                                Optional.empty(),
-                                new Addresses(anyPort, anyPort, List.of(), peerUrls, peerUrls),
-                                new Bootstrap("service=http://127.0.0.1:2380", false, "t"),
-                                Raft.DEFAULT,
-                                Limits.DEFAULT,
-                                Storage.of("memory")));
+                        TestConfigs.singleMember(directory, "memory"));
         service.ready().get(60, TimeUnit.SECONDS);
         client = Client.connect(ClientConfig.of(service.clientUrls().getFirst().text()));
     }

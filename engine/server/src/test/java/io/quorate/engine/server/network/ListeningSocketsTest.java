@@ -1,17 +1,19 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.FreePorts;
+import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -27,7 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -49,21 +50,7 @@ final class ListeningSocketsTest {
         List<MemberUrl> urls = Stream.generate(ListeningSocketsTest::freeUrl).limit(4).toList();
         Set<Integer> portsBeforeStart = listeningPorts();
         ServerConfig config =
-                new ServerConfig(
-                        "a",
-                        directory,
-                        Optional.empty(),
-                        new Addresses(
-                                List.of(urls.get(0)),
-                                List.of(urls.get(1)),
-                                List.of(urls.get(2)),
-                                List.of(urls.get(3)),
-                                List.of(urls.get(0)),
-                                List.of(urls.get(1))),
-                        new Bootstrap("a=" + urls.get(0), false, "t"),
-                        Raft.DEFAULT,
-                        Limits.DEFAULT,
-                        Storage.of("memory"));
+                TestConfigs.singleMember(directory, "memory").with(LISTEN_PEER_URLS, urls.get(0)).with(LISTEN_CLIENT_URLS, urls.get(1)).with(LISTEN_CLIENT_HTTP_URLS, urls.get(2)).with(LISTEN_METRICS_URLS, urls.get(3)).with(INITIAL_ADVERTISE_PEER_URLS, urls.get(0)).with(ADVERTISE_CLIENT_URLS, urls.get(1));
         try (EtcdServer server = EtcdServer.start(config)) {
             server.ready().get(60, TimeUnit.SECONDS);
             String membersJson = httpGet(urls.get(0), "/members");

@@ -1,5 +1,12 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,24 +15,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.tls.ChannelSocket;
-import io.quorate.api.tls.TlsConfig;
-import io.quorate.api.tls.TlsPolicy;
-import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.FreePorts;
+import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.Http;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
-import io.quorate.engine.server.config.ServerConfig.Security;
-import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -48,7 +45,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
@@ -59,8 +55,7 @@ import javax.net.ssl.SSLSocket;
 @Timeout(180)
 @Tag("ci")
 final class ServerTlsIT {
-    private static final Security AUTO_TLS =
-            new Security(TlsConfig.NONE, true, TlsConfig.NONE, true, 1, TlsPolicy.DEFAULT);
+    
 
     @TempDir Path directory;
 
@@ -118,7 +113,7 @@ final class ServerTlsIT {
         peerUrlsByName.put("a", reserveUrl("https"));
         Path file = socketDir.resolve("a");
         String urls = "https://127.0.0.1:0,unixs://" + file;
-        EtcdServer server = EtcdServer.start(config("a", false, "tcp", urls, AUTO_TLS));
+        EtcdServer server = EtcdServer.start(config("a", false, "tcp", urls, true));
         servers.add(server);
         server.ready().get(60, TimeUnit.SECONDS);
         MemberUrl url = server.clientUrls().getFirst();
@@ -179,7 +174,7 @@ final class ServerTlsIT {
         ConfigException peerError =
                 assertThrows(
                         ConfigException.class,
-                        () -> EtcdServer.start(config("a", false, "tcp", "http", Security.NONE)));
+                        () -> EtcdServer.start(config("a", false, "tcp", "http", false)));
         assertTrue(
                 peerError
                         .getMessage()
@@ -192,7 +187,7 @@ final class ServerTlsIT {
         ConfigException clientError =
                 assertThrows(
                         ConfigException.class,
-                        () -> EtcdServer.start(config("a", false, "tcp", "https", Security.NONE)));
+                        () -> EtcdServer.start(config("a", false, "tcp", "https", false)));
         assertEquals(
                 "TLS key/cert (--cert-file, --key-file) must be provided for client url"
                         + " https://127.0.0.1:0 with HTTPS scheme",
@@ -211,7 +206,7 @@ final class ServerTlsIT {
 
     private EtcdServer start(String name, boolean joinExisting, String transport) {
         EtcdServer server =
-                EtcdServer.start(config(name, joinExisting, transport, "https", AUTO_TLS));
+                EtcdServer.start(config(name, joinExisting, transport, "https", true));
         servers.add(server);
         return server;
     }
@@ -243,32 +238,8 @@ final class ServerTlsIT {
             boolean joinExisting,
             String transport,
             String clientUrlsOrScheme,
-            Security security) {
-        List<String> initialClusterEntries = new ArrayList<>();
-        peerUrlsByName.forEach((member, url) -> initialClusterEntries.add(member + "=" + url));
-        List<MemberUrl> peerUrls = List.of(peerUrlsByName.get(name));
-        List<MemberUrl> clientUrls =
-                MemberUrl.parseList(
-                        clientUrlsOrScheme.contains(":")
-                                ? clientUrlsOrScheme
-                                : clientUrlsOrScheme + "://127.0.0.1:0");
-        return new ServerConfig(
-                name,
-                directory.resolve(name),
-                Optional.empty(),
-                new Addresses(peerUrls, clientUrls, List.of(), peerUrls, clientUrls),
-                new Bootstrap(String.join(",", initialClusterEntries), joinExisting, "t"),
-                Raft.DEFAULT,
-                Limits.DEFAULT,
-                MaintenanceConfig.DEFAULT,
-                Storage.of("file"),
-                new Cluster(transport, Map.of(), false, 1, false, true),
-                Http.DEFAULT,
-                security,
-                ServerConfig.Auth.DEFAULT,
-                ServerConfig.HostOptions.DEFAULT,
-                ServerConfig.Policies.DEFAULT,
-                Optional.empty(),
-                List.of());
+            boolean autoTls) {
+String clientUrls = clientUrlsOrScheme.contains(":") ? clientUrlsOrScheme : clientUrlsOrScheme + "://127.0.0.1:0";
+return TestConfigs.member(name, directory.resolve(name), peerUrlsByName).with(LISTEN_CLIENT_URLS, clientUrls).with(ADVERTISE_CLIENT_URLS, clientUrls).with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new").with(TRANSPORT, transport).with(STRICT_RECONFIG_CHECK, false).with(AUTO_TLS, autoTls).with(PEER_AUTO_TLS, autoTls);
     }
 }

@@ -7,7 +7,6 @@ import io.quorate.api.http.client.Request;
 import io.quorate.api.http.client.TlsLayer;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,7 +87,7 @@ final class TransportChangeIT extends ClusterTestBase {
 
     private EtcdServer start(String name, String transportPlugin) {
         transport = transportPlugin;
-        EtcdServer server = start(config(name, name, false, Cluster.DEFAULT));
+        EtcdServer server = start(config(name, name, false));
         servers.put(name, server);
         return server;
     }

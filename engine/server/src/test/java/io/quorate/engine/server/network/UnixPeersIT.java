@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,13 +12,8 @@ import io.quorate.api.http.client.TlsLayer;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
-import io.quorate.api.tls.TlsConfig;
-import io.quorate.api.tls.TlsPolicy;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
-import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.Security;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,35 +77,7 @@ final class UnixPeersIT extends ClusterTestBase {
     }
 
     private EtcdServer startAndAwaitReady(String name, boolean joinExisting) throws Exception {
-        ServerConfig defaults = config(name, name, joinExisting, Cluster.DEFAULT);
-        Security security =
-                new Security(
-                        TlsConfig.NONE,
-                        false,
-                        TlsConfig.NONE,
-                        peerUrlsByName.get(name).isSecure(),
-                        1,
-                        TlsPolicy.DEFAULT);
-        EtcdServer server =
-                start(
-                        new ServerConfig(
-                                name,
-                                defaults.dataDir(),
-                                defaults.walDir(),
-                                defaults.addresses(),
-                                defaults.bootstrap(),
-                                defaults.raft(),
-                                defaults.limits(),
-                                defaults.maintenance(),
-                                defaults.storage(),
-                                defaults.cluster(),
-                                defaults.http(),
-                                security,
-                                defaults.auth(),
-                                defaults.hostOptions(),
-                                defaults.policies(),
-                                defaults.backup(),
-                                defaults.features()));
+        EtcdServer server = start(config(name, name, joinExisting).with(PEER_AUTO_TLS, peerUrlsByName.get(name).isSecure()));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig.Storage;

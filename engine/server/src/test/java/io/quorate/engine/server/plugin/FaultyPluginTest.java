@@ -1,21 +1,16 @@
 package io.quorate.engine.server.plugin;
 
+import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.MemberUrl;
-import io.quorate.api.http.server.ConfigException;
-import io.quorate.engine.node.config.MaintenanceConfig;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServerConfig.Addresses;
-import io.quorate.engine.server.config.ServerConfig.Bootstrap;
-import io.quorate.engine.server.config.ServerConfig.Cluster;
-import io.quorate.engine.server.config.ServerConfig.Limits;
-import io.quorate.engine.server.config.ServerConfig.Raft;
 import io.quorate.engine.server.config.ServerConfig.Storage;
 
 import org.junit.jupiter.api.Tag;
@@ -26,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -161,19 +155,7 @@ class FaultyPluginTest {
     }
 
     private ServerConfig config(Storage storage, String transport) {
-        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> advertisedUrls = MemberUrl.parseList("http://127.0.0.1:2380");
-        return new ServerConfig(
-                "a",
-                directory.resolve("data"),
-                Optional.empty(),
-                new Addresses(anyPort, anyPort, List.of(), advertisedUrls, advertisedUrls),
-                new Bootstrap("a=http://127.0.0.1:2380", false, "t"),
-                Raft.DEFAULT,
-                Limits.DEFAULT,
-                MaintenanceConfig.DEFAULT,
-                storage,
-                new Cluster(transport, Map.of(), false, 1, false, true));
+return TestConfigs.withStorage(TestConfigs.singleMember(directory.resolve("data"), "file"), storage).with(TRANSPORT, transport);
     }
 
     private static String startError(ServerConfig config) {

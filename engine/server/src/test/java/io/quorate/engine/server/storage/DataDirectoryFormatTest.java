@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.server.ConfigException;
+import io.quorate.api.common.ConfigException;
 import io.quorate.engine.server.LiveMember;
 
 import org.junit.jupiter.api.Test;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.StartException;
 import io.quorate.engine.server.config.ServerConfig;

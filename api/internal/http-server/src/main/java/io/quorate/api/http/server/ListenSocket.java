@@ -1,5 +1,6 @@
 package io.quorate.api.http.server;
 
+import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 
 import java.io.IOException;

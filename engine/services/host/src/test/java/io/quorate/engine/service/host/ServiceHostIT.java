@@ -1,5 +1,20 @@
 package io.quorate.engine.service.host;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.ENABLE_GRPC_GATEWAY;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_SETTING;
+import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -18,9 +33,9 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.api.http.server.ConfigException;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
@@ -35,7 +50,6 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.config.ServicePluginConfig;
 import io.quorate.spi.service.StoreException;
 
 import org.junit.jupiter.api.AfterAll;
@@ -64,8 +78,6 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -140,49 +152,9 @@ class ServiceHostIT {
 
     private static ServerConfig config(
             Path directory, int extensionPort, Map<String, String> settings, Duration timeout) {
-        List<MemberUrl> anyPort = MemberUrl.parseList("http://127.0.0.1:0");
-        List<MemberUrl> advertised = MemberUrl.parseList("http://127.0.0.1:2380");
-        var base =
-                new ServerConfig(
-                        "a",
-                        directory.resolve("data"),
-                        Optional.empty(),
-                        new ServerConfig.Addresses(
-                                anyPort, anyPort, List.of(), advertised, advertised),
-                        new ServerConfig.Bootstrap("a=http://127.0.0.1:2380", false, "t"),
-                        ServerConfig.Raft.DEFAULT,
-                        ServerConfig.Limits.DEFAULT,
-                        ServerConfig.Storage.of("memory"));
-        var services =
-                new ServicePluginConfig(
-                        List.of(MemberUrl.of("http", "127.0.0.1", extensionPort)),
-                        Map.of("probe", settings),
-                        timeout);
-        var http =
-                new ServerConfig.Http(
-                        Set.of(),
-                        Set.of(),
-                        false,
-                        new ServerConfig.Extensions(Map.of(), Map.of(), services, "Quorate"),
-                        Optional.empty());
-        return new ServerConfig(
-                base.name(),
-                base.dataDir(),
-                base.walDir(),
-                base.addresses(),
-                base.bootstrap(),
-                base.raft(),
-                base.limits(),
-                base.maintenance(),
-                base.storage(),
-                base.cluster(),
-                http,
-                base.security(),
-                new ServerConfig.Auth(base.auth().tokens(), 4),
-                base.hostOptions(),
-                base.policies(),
-                Optional.empty(),
-                base.features());
+ServerConfig config = ServerConfig.DEFAULT.with(NAME, "a").with(DATA_DIR, directory.resolve("data")).with(LISTEN_PEER_URLS, "http://127.0.0.1:0").with(LISTEN_CLIENT_URLS, "http://127.0.0.1:0").with(INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:2380").with(ADVERTISE_CLIENT_URLS, "http://127.0.0.1:2380").with(STORAGE_LOG, "memory").with(STORAGE_STATE, "memory").with(HOST_WHITELIST, "").with(ENABLE_GRPC_GATEWAY, false).with(BCRYPT_COST, 4).with(SERVICE_PLUGIN, "probe").with(SERVICE_TIMEOUT, GoDurations.format(timeout)).with(LISTEN_EXTENSION_URLS, "http://127.0.0.1:" + extensionPort);
+for (var setting : settings.entrySet()) config = config.with(SERVICE_SETTING, "probe." + setting);
+return config;
     }
 
     @AfterAll

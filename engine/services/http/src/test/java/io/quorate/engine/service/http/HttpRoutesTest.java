@@ -14,7 +14,7 @@ import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
@@ -699,7 +699,7 @@ class HttpRoutesTest {
         Node startedNode =
                 Node.start(
                         config,
-                        ClusterSettings.STANDALONE,
+                        ClusterEnvironment.STANDALONE,
                         storage.openLog(new InMemoryStorageEnv()),
                         storage.openState(new InMemoryStorageEnv()),
                         metrics,

@@ -1,11 +1,17 @@
 package io.quorate.engine.service.v3;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.METRICS;
+import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.extension.CallAuthenticator;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
@@ -73,7 +79,7 @@ public final class V3Services {
         metrics.gauge(
                 "etcd_server_quota_backend_bytes",
                 "Current backend storage quota size in bytes.",
-                settings::quotaBytes);
+                () -> MemberSettings.effectiveQuotaBytes(settings.values()));
         ScheduledExecutorService timer = newTimer();
         AuthInterceptor authenticator = new AuthInterceptor(node, settings.certificateUser());
         List<ServerServiceDefinition> services =
@@ -99,8 +105,8 @@ public final class V3Services {
                                 node::expectsLeader,
                                 metrics),
                         new MetricsInterceptor(
-                                services, settings.extensiveMetrics(), metrics, clock),
-                        new SlowRequestInterceptor(settings.slowRequestThreshold(), clock, LOG)));
+                                services, settings.get(METRICS).equals("extensive"), metrics, clock),
+                        new SlowRequestInterceptor(settings.get(WARNING_UNARY_REQUEST_DURATION), clock, LOG)));
         tracer.ifPresent(present -> chain.add(new TracingInterceptor(present)));
         return services.stream()
                 .map(service -> ServerInterceptors.intercept(service, chain))
@@ -146,7 +152,7 @@ public final class V3Services {
         ResponseStreamer streamer =
                 new ResponseStreamer(
                         node.state(), responses, node.memory().responses(), System::nanoTime);
-        LockQueue lockQueue = new LockQueue(node, authenticator, settings.maxTxnOps());
+        LockQueue lockQueue = new LockQueue(node, authenticator, settings.get(MAX_TXN_OPS));
         return List.of(
                 StreamedResponse.allowIn(
                         new KvService(
@@ -177,7 +183,7 @@ public final class V3Services {
                         new AuthService(
                                         node,
                                         authenticator,
-                                        new Passwords(settings.bcryptCost()),
+                                        new Passwords(settings.get(BCRYPT_COST)),
                                         responses,
                                         streamer)
                                 .bindService()),

@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -42,7 +44,6 @@ import org.junit.jupiter.api.Timeout;
 
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,18 +102,11 @@ final class GatewayAuthorizationTest {
 
     private final TestServer server =
             new TestServer(
-                    new ServiceSettings(
-                            ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
-                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                            ServiceSettings.DEFAULT_QUOTA_BYTES,
-                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                            Duration.ofMinutes(10),
-                            false,
-                            Passwords.MIN_COST));
+                    ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
     private final GrpcGateway gateway =
             new GrpcGateway(
                     server.services,
-                    ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
+                    ServiceSettings.DEFAULT.get(MAX_REQUEST_BYTES),
                     MemoryPool.unlimited("requests"),
                     request -> false);
 

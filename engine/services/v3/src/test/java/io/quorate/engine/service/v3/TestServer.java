@@ -14,7 +14,7 @@ import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
@@ -68,7 +68,7 @@ public final class TestServer implements AutoCloseable {
                 Node.start(
                         NodeConfig.singleMember(
                                 "default", List.of(CLIENT_URL), List.of(PEER_URL), "etcd-cluster"),
-                        ClusterSettings.STANDALONE,
+                        ClusterEnvironment.STANDALONE,
                         storage.openLog(new InMemoryStorageEnv()),
                         storage.openState(new InMemoryStorageEnv()),
                         metrics,

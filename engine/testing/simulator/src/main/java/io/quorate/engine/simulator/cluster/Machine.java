@@ -1,17 +1,26 @@
 package io.quorate.engine.simulator.cluster;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
+import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
@@ -140,31 +149,15 @@ final class Machine {
         SimulationSettings settings = cluster.settings();
         List<String> urls = List.of(peerUrl(name));
         boolean isFirstStart = FirstStartValidator.isFirstStart(log, store.applied());
-        NodeConfig config =
-                new NodeConfig(
-                        name,
-                        List.of("http://client-of-" + name + ":2379"),
-                        urls,
-                        isFirstStart ? settings.initialCluster() : Map.of(name, urls),
-                        "simulation",
-                        settings.snapshotCount(),
-                        settings.catchUpEntries(),
-                        NodeConfig.DEFAULT_MAX_LOG_BYTES,
-                        NodeConfig.DEFAULT_TICK,
-                        NodeConfig.DEFAULT_ELECTION_TICKS,
-                        NodeConfig.DEFAULT_MAX_REQUEST_BYTES,
-                        settings.preVote(),
-                        false);
-        var clusterSettings =
-                new ClusterSettings(
+        Configuration values = Configuration.DEFAULT.with(NAME, name).with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379").with(INITIAL_CLUSTER_TOKEN, "simulation").with(SNAPSHOT_COUNT, settings.snapshotCount()).with(SNAPSHOT_CATCHUP_ENTRIES, settings.catchUpEntries()).with(PRE_VOTE, settings.preVote()).with(STRICT_RECONFIG_CHECK, settings.strictReconfigCheck()).with(MAX_LEARNERS, 2);
+        NodeConfig config = NodeConfig.of(values, urls, isFirstStart ? settings.initialCluster() : Map.of(name, urls));
+        var cluster =
+                new ClusterEnvironment(
                         Optional.of(new SimulatedTransportFactory()),
-                        settings.strictReconfigCheck(),
-                        2,
+                        
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
-                        false,
-                        true,
                         disk);
-        return Node.start(config, clusterSettings, log, store, metrics, listener, runtime);
+        return Node.start(config, cluster, log, store, metrics, listener, runtime);
     }
 
     private final class SimulatedTransportFactory implements TransportFactory {

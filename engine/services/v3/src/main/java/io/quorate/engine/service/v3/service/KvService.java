@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
 import static io.quorate.engine.service.v3.response.ResponseStreamer.INLINE_BYTES;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -113,7 +115,7 @@ public final class KvService extends KVGrpc.KVImplBase {
             Caller caller = authenticator.currentCaller();
             authenticator.authState().requireRead(caller, query);
             sender.begin(
-                    node.state().rangeStream(query, settings.maxRequestBytes()),
+                    node.state().rangeStream(query, settings.get(MAX_REQUEST_BYTES)),
                     () -> authenticator.authState().requireCurrentRevision(caller));
         } catch (RuntimeException failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
@@ -166,7 +168,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     /** Executes a transaction. A read-only transaction bypasses the Raft log. */
     private Object respondToTxn(TxnRequest request, StreamObserver<?> observer) {
         Command.Txn txn = Requests.txn(request);
-        RequestValidator.check(txn, settings.maxTxnOps());
+        RequestValidator.check(txn, settings.get(MAX_TXN_OPS));
         if (!RequestValidator.isReadOnly(txn)) {
             return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));
         }

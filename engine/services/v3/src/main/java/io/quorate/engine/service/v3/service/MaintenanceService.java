@@ -27,6 +27,7 @@ import io.quorate.api.proto.StatusResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
@@ -302,7 +303,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                         .setDbSizeInUse(status.dbSizeInUse())
                         .setIsLearner(status.learner())
                         .setStorageVersion(status.clusterVersion())
-                        .setDbSizeQuota(settings.quotaBytes())
+                        .setDbSizeQuota(MemberSettings.effectiveQuotaBytes(settings.values()))
                         .setDowngradeInfo(downgradeInfoProto());
         if (status.leader() == 0) {
             response.addErrors(EtcdError.NO_LEADER.message());

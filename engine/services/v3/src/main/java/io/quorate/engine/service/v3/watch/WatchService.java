@@ -1,5 +1,8 @@
 package io.quorate.engine.service.v3.watch;
 
+import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -11,6 +14,7 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
@@ -39,6 +43,8 @@ public final class WatchService implements BindableService {
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
 
+    private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
+
     final Responses responses;
     final AuthInterceptor authenticator;
     final SendMetrics sendMetrics;
@@ -66,18 +72,18 @@ public final class WatchService implements BindableService {
         this.authenticator = authenticator;
         this.responses = responses;
         this.sendMetrics = new SendMetrics(metrics);
-        this.maxFragmentBytes = (long) settings.maxRequestBytes() + GRPC_OVERHEAD_BYTES;
+        this.maxFragmentBytes = (long) settings.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES;
         this.timer = timer;
         this.random = random;
         this.progressIntervalNanos =
-                effectiveProgressInterval(settings.watchProgressInterval()).toNanos();
+                effectiveProgressInterval(settings.get(WATCH_PROGRESS_NOTIFY_INTERVAL)).toNanos();
     }
 
     private static Duration effectiveProgressInterval(Duration configuredInterval) {
         if (configuredInterval.isZero() || configuredInterval.isNegative()) {
-            return ServiceSettings.DEFAULT_WATCH_PROGRESS_INTERVAL;
+            return Configuration.DEFAULT.get(WATCH_PROGRESS_NOTIFY_INTERVAL);
         }
-        Duration min = ServiceSettings.MIN_WATCH_PROGRESS_INTERVAL;
+        Duration min = MIN_PROGRESS_INTERVAL;
         if (configuredInterval.compareTo(min) >= 0) {
             return configuredInterval;
         }

@@ -1,10 +1,10 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.put;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -63,7 +63,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.InputStream;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.TreeMap;
@@ -79,14 +78,7 @@ class AuthServiceTest {
 
     private final TestServer server =
             new TestServer(
-                    new ServiceSettings(
-                            ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
-                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                            ServiceSettings.DEFAULT_QUOTA_BYTES,
-                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                            Duration.ofMinutes(10),
-                            false,
-                            Passwords.MIN_COST));
+                    ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
     private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.service.v3.TestRequests.ALL_KEYS;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
@@ -7,7 +8,6 @@ import static io.quorate.engine.service.v3.TestRequests.delete;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -317,7 +317,7 @@ class KvServiceTest {
     @Tag("ER-25")
     void oversizedRequestIsRejectedWithoutEffect() {
         ByteString largeValue =
-                ByteString.copyFrom(new byte[ServiceSettings.DEFAULT_MAX_REQUEST_BYTES]);
+                ByteString.copyFrom(new byte[ServiceSettings.DEFAULT.get(MAX_REQUEST_BYTES)]);
         PutRequest put = PutRequest.newBuilder().setKey(bytes("k")).setValue(largeValue).build();
         assertRejected(
                 INVALID_ARGUMENT, "etcdserver: request is too large", () -> server.kv.put(put));

@@ -1,11 +1,11 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -41,14 +41,7 @@ class RangeStreamSenderTest {
 
     private final TestServer server =
             new TestServer(
-                    new ServiceSettings(
-                            CHUNK_BYTES,
-                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                            ServiceSettings.DEFAULT_QUOTA_BYTES,
-                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                            ServiceSettings.DEFAULT_WATCH_PROGRESS_INTERVAL,
-                            false,
-                            ServiceSettings.DEFAULT_BCRYPT_COST));
+                    ServiceSettings.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
 
     @AfterEach
     void stop() {

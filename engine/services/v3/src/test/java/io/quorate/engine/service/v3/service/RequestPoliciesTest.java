@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -51,7 +52,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,14 +82,7 @@ class RequestPoliciesTest {
         MetricRegistry metrics = new MetricRegistry();
         server =
                 new TestServer(
-                        new ServiceSettings(
-                                ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
-                                ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                                ServiceSettings.DEFAULT_QUOTA_BYTES,
-                                ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                                Duration.ofMinutes(10),
-                                false,
-                                Passwords.MIN_COST),
+                        ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST),
                         new RequestPolicies(
                                 Optional.of(
                                         new AuditTrail(

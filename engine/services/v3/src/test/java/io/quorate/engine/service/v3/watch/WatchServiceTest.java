@@ -1,12 +1,12 @@
 package io.quorate.engine.service.v3.watch;
 
+import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.delete;
 import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
 import static io.quorate.engine.service.v3.WatchClient.keyRequest;
 import static io.quorate.engine.service.v3.WatchClient.rangeRequest;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,6 +24,7 @@ import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
+import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
@@ -60,14 +61,7 @@ class WatchServiceTest {
 
     private final TestServer server =
             new TestServer(
-                    new ServiceSettings(
-                            MAX_REQUEST_BYTES,
-                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                            ServiceSettings.DEFAULT_QUOTA_BYTES,
-                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                            Duration.ofMillis(100),
-                            false,
-                            ServiceSettings.DEFAULT_BCRYPT_COST));
+                    ServiceSettings.DEFAULT.with(MemberSettings.MAX_REQUEST_BYTES, MAX_REQUEST_BYTES).with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms"));
     private final WatchHub hub = server.node.state().watches();
     private final Optional<NativeGrpcServer> nativeServer;
     private final ManagedChannel channel;

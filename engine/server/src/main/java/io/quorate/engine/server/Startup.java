@@ -1,0 +1,289 @@
+package io.quorate.engine.server;
+
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES;
+import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.MEMORY_MLOCK;
+import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
+import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.SecuritySettings.CORS;
+import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+import static io.quorate.engine.server.StartException.runWrappingConfigErrors;
+import static io.quorate.engine.server.StartException.wrapConfigErrors;
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.CloseStack;
+import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.membership.ClusterEnvironment;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.node.membership.IdentityStore;
+import io.quorate.engine.node.metrics.StorageMetrics;
+import io.quorate.engine.node.settings.FeatureGate;
+import io.quorate.engine.server.bootstrap.ClusterJoiner;
+import io.quorate.engine.server.bootstrap.InitialMembership;
+import io.quorate.engine.server.bootstrap.MembershipDiscovery;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.lifecycle.ServerLifecycle;
+import io.quorate.engine.server.network.ClientListeners;
+import io.quorate.engine.server.network.ClientServices;
+import io.quorate.engine.server.network.ClientSockets;
+import io.quorate.engine.server.network.ExtensionListeners;
+import io.quorate.engine.server.network.HttpExtensions;
+import io.quorate.engine.server.network.PeerHttpServer;
+import io.quorate.engine.server.network.PeerNetwork;
+import io.quorate.engine.server.network.RequestPoliciesFactory;
+import io.quorate.engine.server.network.ServerTls;
+import io.quorate.engine.server.network.TracerFactory;
+import io.quorate.engine.server.offline.BackendChange;
+import io.quorate.engine.server.plugin.AdmissionChainFactory;
+import io.quorate.engine.server.plugin.AuthenticationPluginsFactory;
+import io.quorate.engine.server.plugin.ContinuousBackupFactory;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
+import io.quorate.engine.server.process.MemoryLock;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.DecoratorCheck;
+import io.quorate.engine.server.storage.DiskMetrics;
+import io.quorate.engine.server.storage.IdentityFile;
+import io.quorate.engine.server.storage.MemberDescriptor;
+import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.server.storage.StartupDefragmenter;
+import io.quorate.engine.server.storage.Stores;
+import io.quorate.engine.server.takeover.Takeover;
+import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.transport.TransportException;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The steps that start a member (ADR 29). Their order decides which error a bad configuration
+ * reports, and ensures that the data directory is modified only after all checks have passed.
+ *
+ * <p>The constructor inspects the host and opens nothing. {@link #run} adds each resource that it
+ * opens to one stack, which is closed if a later step fails, and otherwise at shutdown. Used once,
+ * by one thread.
+ */
+final class Startup {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    /** A checkpoint is deferred until its entries have this size, because a small flush costs as much. */
+    private static final long CHECKPOINT_BYTES = 32L << 20;
+
+    private final ServerLifecycle lifecycle = new ServerLifecycle();
+    private final CloseStack resources = new CloseStack();
+    private final MetricRegistry metrics = new MetricRegistry();
+    private final ServerConfig config;
+    private final MemoryBudget memory;
+    private final DataDirectory directory;
+    private final ServerTls tls;
+    private final PluginRegistry plugins;
+    private final HttpExtensions extensions;
+
+    /** The membership with which the node starts, and the running cluster that it joins, if any. */
+    private record Cluster(InitialMembership membership, Optional<ExistingCluster> existing) {}
+
+    /** Checks the data directory, the certificates, the listen addresses and the plugins. */
+    Startup(ServerConfig config, MemoryBudget memory) {
+        this.config = config;
+        this.memory = memory;
+        this.directory = wrapConfigErrors(() -> DataDirectory.inspect(config));
+        this.tls = ServerTls.of(config);
+        if (config.get(MEMORY_MLOCK)) MemoryLock.lock();
+        checkListenAddresses();
+        this.plugins = wrapConfigErrors(this::loadPlugins);
+        this.extensions = wrapConfigErrors(() -> new HttpExtensions(config, plugins));
+    }
+
+    /** Starts the member. Nothing is left open after a failure. */
+    EtcdServer run() {
+        try {
+            return runSteps();
+        } catch (RuntimeException | Error e) {
+            lifecycle.markClosed();
+            resources.closeAfter(e);
+            throw e;
+        }
+    }
+
+    private EtcdServer runSteps() {
+        // 1. Find the cluster.
+        InitialMembership membership = MembershipDiscovery.discover(config, plugins, directory.isNew());
+        ConfigLogFields.logStartup(config, directory.isNew(), membership);
+        ConfigLogFields.logMemoryBudget(config, memory);
+        Cluster cluster = directory.isNew() ? probeCluster(membership, Optional.empty()) : new Cluster(membership, Optional.empty());
+
+        // 2. Open the plugins, which may still reject their settings.
+        registerFeatureGauges();
+        RequestPolicies policies = wrapConfigErrors(() -> RequestPoliciesFactory.open(config, plugins, memory, metrics));
+        policies.audit().ifPresent(resources::add);
+        var authentication = open(() -> AuthenticationPluginsFactory.open(config, plugins, memory));
+        var admission = open(() -> AdmissionChainFactory.open(config, plugins, metrics));
+        var backup = open(() -> ContinuousBackupFactory.open(config, plugins, memory, metrics));
+        var tracer = open(() -> config.tracing().flatMap(tracing -> TracerFactory.open(tracing, memory, metrics)));
+        var extensionListeners = resources.add(new ExtensionListeners(config, plugins));
+        runWrappingConfigErrors(extensionListeners::openPlugins);
+        var peerHttp = resources.add(new PeerHttpServer(memory));
+        var network = new PeerNetwork(config, memory, plugins, directory, tls, metrics, peerHttp);
+        
+
+        resources.defer(() -> logPeerAddresses("stopped serving peer traffic", network));
+
+        // 3. Convert the data directory if needed, and open it.
+        runWrappingConfigErrors(this::convertDataDirectory);
+        Stores stores = wrapConfigErrors(this::openStores);
+        long defragThreshold = config.get(BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES);
+        if (defragThreshold != 0) StartupDefragmenter.run(stores.state(), defragThreshold);
+
+        // 4. Bind the client sockets, and start the node.
+        ClientSockets sockets = resources.add(ClientSockets.bind(config));
+        backup.ifPresent(lifecycle::subscribe);
+        Node node = resources.add(startNode(cluster, stores, network));
+        authentication.ifPresent(node.authentication()::delegateTo);
+        admission.ifPresent(node.admission()::enable);
+        network.nodeStarted(node);
+        lifecycle.nodeStarted(node);
+        // These were opened before the node, but must not wait for it to stop.
+        backup.ifPresent(resources::add);
+        resources.add(sockets);
+        policies.audit().ifPresent(resources::add);
+
+        // 5. Serve peers and clients.
+        var routes = new HttpRoutes(node, metrics, config.get(CORS), config.get(HOST_WHITELIST), config.launch().commandLine(), config.storage().backendName(), tracer);
+        var services = new ClientServices(config, node, routes, extensions, metrics, policies, tracer);
+        var listeners = resources.add(new ClientListeners(config, tls, services, extensionListeners, metrics, lifecycle, memory));
+        // Only plugins that have accepted their settings are remembered.
+        if (isDurable()) MemberDescriptor.of(config).update(MemberLayout.of(config));
+        peerHttp.start(routes);
+        logServing(node, network);
+        listeners.start(sockets);
+        backup.ifPresent(present -> present.start(node, stores.log()));
+        return new EtcdServer(config, lifecycle, resources, node, listeners);
+    }
+
+    private void checkListenAddresses() {
+        boolean reusePort = config.get(SOCKET_REUSE_PORT);
+        LOG.log(
+                INFO,
+                "configuring peer listeners",
+                LogFields.of("listen-peer-urls", MemberUrl.toStrings(config.get(LISTEN_PEER_URLS))));
+        HttpListener.checkBindable(config.get(LISTEN_PEER_URLS), reusePort);
+        LOG.log(
+                INFO,
+                "configuring client listeners",
+                LogFields.of("listen-client-urls", MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS))));
+        HttpListener.checkBindable(config.allClientListenUrls(), reusePort);
+        HttpListener.checkBindable(config.get(LISTEN_METRICS_URLS), reusePort);
+        HttpListener.checkBindable(config.get(LISTEN_EXTENSION_URLS), reusePort);
+    }
+
+
+    private PluginRegistry loadPlugins() {
+        PluginRegistry registry = PluginRegistry.load(config.get(PLUGINS_DIR));
+        registry.requireInstalled(config.get(PLUGINS));
+        for (StoragePlugin plugin : registry.storagePlugins()) {
+            LOG.log(INFO, "found storage plugin", LogFields.of("name", plugin.name(), "parts", plugin.partNames(), "version", plugin.version(), "location", plugin.location()));
+        }
+        DecoratorCheck.requireUsable(config, registry);
+        return registry;
+    }
+
+    private Cluster probeCluster(InitialMembership membership, Optional<LogIdentity> storedIdentity) {
+        return new Cluster(membership, ClusterJoiner.findRunningCluster(config, membership, tls, storedIdentity));
+    }
+
+    private void registerFeatureGauges() {
+        for (FeatureGate gate : FeatureGate.values()) {
+            metrics.gauge("etcd_server_feature_enabled", "Whether or not a feature is enabled. 1 is enabled, 0 is not.", "name", gate.toString(), "stage", gate.stage().name())
+                    .set(config.get(FEATURE_GATES).contains(gate) ? 1 : 0);
+        }
+    }
+
+    /** Opens an optional part of the member, and adds it to the stack. */
+    private <T extends AutoCloseable> Optional<T> open(Supplier<Optional<T>> opener) {
+        return wrapConfigErrors(opener).map(resources::add);
+    }
+
+    /** Converts the data of etcd, or of other storage plugins than the configured ones. */
+    private void convertDataDirectory() {
+        Takeover.runIfNeeded(config, plugins, memory);
+        BackendChange.runIfNeeded(config, plugins);
+        DecoratorCheck.warnAboutOldFiles(config);
+    }
+
+    private Stores openStores() {
+        Stores stores = Stores.open(config.storage(), directory, plugins, memory, new StorageMetrics(metrics)::observe, lifecycle::storageFailed);
+        resources.defer(stores::closeAll);
+        DiskMetrics.register(metrics, config.storage(), directory, stores.log());
+        return stores;
+    }
+
+    private boolean isDurable() {
+        return Stores.isDurable(config.storage(), plugins);
+    }
+
+    private Node startNode(Cluster found, Stores stores, PeerNetwork network) {
+        try {
+            if (isDurable()) DataDirectory.guardAgainstEtcd(MemberLayout.of(config));
+            // Repeat discovery if an earlier first start was interrupted after writing only the
+            // member's identity to the log. That is not known until the stores are open.
+            Cluster cluster = !directory.isNew() && stores.isUninitialized()
+                    ? probeCluster(MembershipDiscovery.discover(config, plugins, true), Optional.ofNullable(stores.log().identity()))
+                    : found;
+            var environment = new ClusterEnvironment(Optional.of(network), cluster.existing, isDurable() ? new IdentityFile(config.memberDir()) : IdentityStore.NONE);
+            return Node.start(nodeConfig(cluster.membership), environment, stores.log(), stores.state(), metrics, lifecycle);
+        } catch (TransportException e) {
+            throw new StartException(e.getMessage(), e);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(e.getMessage(), e);
+        }
+    }
+
+    private NodeConfig nodeConfig(InitialMembership membership) {
+        StorageProvider log = plugins.findStoragePlugin(config.get(STORAGE_LOG), Part.LOG).provider();
+        StorageProvider state = plugins.findStoragePlugin(config.get(STORAGE_STATE), Part.STATE).provider();
+        return new NodeConfig(
+                config.settings(),
+                // Peers know an initial member by its discovered URLs, which may be spelled
+                // differently.
+                config.joinsExistingCluster() ? MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)) : membership.localPeerUrls(),
+                membership.peerUrlsByName(),
+                membership.token(),
+                CHECKPOINT_BYTES,
+                // The default also applies without a backup. A log that is not durable is held in memory.
+                log.capabilities().durable() ? config.get(BACKUP_MAX_LOG_SIZE) : Stores.memoryBudgetBytes(memory, Part.LOG),
+                memory,
+                state.capabilities().stateInHeap());
+    }
+
+    private void logServing(Node node, PeerNetwork network) {
+        logPeerAddresses("serving peer traffic", network);
+        Map<String, Object> fields = LogFields.of("local-member-id", Long.toHexString(node.memberId()));
+        fields.putAll(ConfigLogFields.addressFields(config));
+        LOG.log(INFO, "now serving peer/client/metrics", fields);
+    }
+
+    private static void logPeerAddresses(String message, PeerNetwork network) {
+        for (String address : network.addresses()) LOG.log(INFO, message, LogFields.of("address", address));
+    }
+}

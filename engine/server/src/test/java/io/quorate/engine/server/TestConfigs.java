@@ -1,0 +1,59 @@
+package io.quorate.engine.server;
+
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.settings.PluginOptions;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.server.config.ServerConfig;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** Configurations for tests: etcd's defaults, except for what a test names. */
+public final class TestConfigs {
+    private static final String ANY_PORT = "http://127.0.0.1:0";
+    private static final String ADVERTISED_URL = "http://127.0.0.1:2380";
+
+    private TestConfigs() {}
+
+    /** Returns the only member, "a", of a cluster. It listens on ephemeral ports. */
+    public static ServerConfig singleMember(Path dataDir, String storagePlugin) {
+        return ServerConfig.DEFAULT.with(NAME, "a").with(DATA_DIR, dataDir).with(LISTEN_PEER_URLS, ANY_PORT).with(LISTEN_CLIENT_URLS, ANY_PORT).with(INITIAL_ADVERTISE_PEER_URLS, ADVERTISED_URL).with(ADVERTISE_CLIENT_URLS, ADVERTISED_URL).with(INITIAL_CLUSTER_TOKEN, "t").with(STORAGE_LOG, storagePlugin).with(STORAGE_STATE, storagePlugin);
+    }
+
+    /** Returns one of several initial members, on the file backend. */
+    public static ServerConfig member(String name, Path dataDir, Map<String, MemberUrl> peerUrlsByName) {
+        return singleMember(dataDir, "file").with(NAME, name).with(LISTEN_PEER_URLS, peerUrlsByName.get(name)).with(INITIAL_ADVERTISE_PEER_URLS, peerUrlsByName.get(name)).with(ADVERTISE_CLIENT_URLS, ANY_PORT).with(INITIAL_CLUSTER, List.copyOf(peerUrlsByName.entrySet()));
+    }
+
+    public static ServerConfig withStorage(ServerConfig config, ServerConfig.Storage storage) {
+        for (var plugin : storage.settings().entrySet()) config = withOptions(config, STORAGE_SETTING, plugin.getKey(), plugin.getValue());
+        return config.with(STORAGE_LOG, storage.log()).with(STORAGE_STATE, storage.state()).with(STORAGE_DECORATOR, storage.decorator()).with(PLUGINS_DIR, storage.plugins().map(Path::toString).orElse("")).with(PLUGINS, storage.required());
+    }
+
+    /** Selects a discovery plugin in place of the static member list. */
+    public static ServerConfig withDiscovery(ServerConfig config, String plugin, Map<String, String> options) {
+        return withOptions(config, DISCOVERY_SETTING, plugin, options).with(INITIAL_CLUSTER, "").with(DISCOVERY_PLUGIN, plugin);
+    }
+
+    /** Adds the settings of a plugin. */
+    public static ServerConfig withOptions(ServerConfig config, Setting<PluginOptions> setting, String plugin, Map<String, String> options) {
+        for (var option : options.entrySet()) config = config.with(setting, plugin + "." + option);
+        return config;
+    }
+}
