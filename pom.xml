@@ -91,7 +91,6 @@
     <grpc.interop.version>1.79.0</grpc.interop.version>
     <protobuf.version>4.36.2</protobuf.version>
     <jersey.version>4.0.2</jersey.version>
-    <dagger.version>2.60.1</dagger.version>
     <jakarta.inject.version>2.0.1.MR</jakarta.inject.version>
     <jakarta.rest.version>4.0.0</jakarta.rest.version>
     <!-- Browser libraries of the console: htm with its bundled Preact, and charts. Selenium drives the console tests. -->
@@ -322,11 +321,6 @@
         <groupId>io.etcd</groupId>
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.google.dagger</groupId>
-        <artifactId>dagger</artifactId>
-        <version>${dagger.version}</version>
       </dependency>
       <dependency>
         <groupId>jakarta.inject</groupId>
