@@ -197,8 +197,6 @@ public final class Assemble {
                             Map.entry("httpcore5", "Apache-2.0"),
                             Map.entry("snakeyaml", "Apache-2.0"),
                             Map.entry("spring", "Apache-2.0"),
-                            Map.entry("dagger", "Apache-2.0"),
-                            Map.entry("javax.inject", "Apache-2.0"),
                             Map.entry("jakarta.inject", "Apache-2.0")));
 
     private static String namePrefix(String jar) {

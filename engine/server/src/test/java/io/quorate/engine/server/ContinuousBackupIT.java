@@ -8,14 +8,13 @@ import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.backup.capture.BackupPolicy;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
-import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -28,7 +27,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +51,7 @@ class ContinuousBackupIT extends ClusterTestBase {
         // member could find an empty store and start a new history.
         Path file = Files.createFile(directory.resolve("file"));
         Files.move(file, backups, StandardCopyOption.ATOMIC_MOVE);
-        for (int i = 0; i < 3 * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR; i++) {
+        for (int i = 0; i < 3 * Checkpointer.MAX_SNAPSHOT_COUNT_FACTOR; i++) {
             put(server, "key", "v" + i);
         }
         EtcdServer failing = server;
@@ -78,7 +76,7 @@ class ContinuousBackupIT extends ClusterTestBase {
 
     private EtcdServer startWithBackup(Path backups) throws Exception {
         ServerConfig base = config("a", "a", false);
-        var policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
+        
         
         EtcdServer server =
                 start(

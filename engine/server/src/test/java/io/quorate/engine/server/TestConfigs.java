@@ -9,10 +9,12 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
+import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 
 import io.quorate.api.common.MemberUrl;

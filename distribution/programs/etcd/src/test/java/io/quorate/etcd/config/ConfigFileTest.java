@@ -9,6 +9,7 @@ import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
@@ -86,7 +87,7 @@ class ConfigFileTest {
     @Tag("CF-01")
     void parsesYamlNumberForms(String input, long expected) throws IOException {
         assertEquals(
-                expected, read("quota-backend-bytes: " + input).integer("quota-backend-bytes"));
+                expected, read("quota-backend-bytes: " + input).get(QUOTA_BACKEND_BYTES));
     }
 
     @ParameterizedTest
@@ -96,7 +97,7 @@ class ConfigFileTest {
     })
     @Tag("CF-01")
     void parsesYamlBooleanForms(String input, boolean expected) throws IOException {
-        assertEquals(expected, read("pre-vote: " + input).bool("pre-vote"));
+        assertEquals(expected, read("pre-vote: " + input).get(PRE_VOTE));
     }
 
     @ParameterizedTest

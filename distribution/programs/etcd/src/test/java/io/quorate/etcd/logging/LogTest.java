@@ -1,11 +1,14 @@
 package io.quorate.etcd.logging;
 
+import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.InvalidValueException;
+import io.quorate.engine.node.settings.Configuration;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -164,14 +167,14 @@ class LogTest {
     @Test
     @Tag("FL-84")
     void parsesLevelNamesAndDisablesDebugByDefault() {
-        assertEquals(Log.Level.WARN, Log.Level.parse("warn"));
-        assertEquals(Log.Level.INFO, Log.Level.parse(""));
+        assertEquals(Log.Level.WARN, parseLevel("warn"));
+        assertEquals(Log.Level.INFO, parseLevel(""));
         Log log = capturedLog.log();
         assertFalse(log.isEnabled(Log.Level.DEBUG));
         assertTrue(log.isEnabled(Log.Level.FATAL));
         assertEquals(
                 "unrecognized level: \"zzz\"",
-                assertThrows(ConfigException.class, () -> Log.Level.parse("zzz")).getMessage());
+                assertThrows(InvalidValueException.class, () -> parseLevel("zzz")).getMessage());
     }
 
     @Test
@@ -250,5 +253,9 @@ class LogTest {
                                                 List.of("default", "stderr"),
                                                 Optional.empty()))
                         .getMessage());
+    }
+
+    private static Log.Level parseLevel(String text) {
+        return Log.Level.valueOf(Configuration.DEFAULT.with(LOG_LEVEL, text).get(LOG_LEVEL));
     }
 }

@@ -46,7 +46,7 @@ public final class Checkpointer {
      * Bounds the replay at startup: a checkpoint is due after this multiple of the snapshot count,
      * however small the entries are.
      */
-    private static final int MAX_SNAPSHOT_COUNT_FACTOR = 20;
+    public static final int MAX_SNAPSHOT_COUNT_FACTOR = 20;
 
     private final long snapshotCount;
     private final long maxEntries;
