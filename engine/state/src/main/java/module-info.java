@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.engine.state {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.v2store;
-    requires io.quorate.api.proto;
+    requires transitive io.quorate.api.proto;
     requires transitive io.quorate.api.common;
     requires transitive io.quorate.spi.storage;
 

@@ -6,9 +6,8 @@ import io.quorate.cli.flag.Flag;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.server.offline.OfflineState;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.StateStore;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,8 +55,8 @@ final class HashKvCommand {
     }
 
     private static void printHash(StateStore store, Invocation invocation, OutputFormat format) {
-        try (StateMachine state = StateMachine.open(store)) {
-            format.print(state.hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
+        try (StateWriter state = StateWriter.open(store)) {
+            format.print(state.kv().hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
         }
     }
 }

@@ -2,16 +2,14 @@ package io.quorate.etcdutl;
 
 import static io.quorate.etcdutl.RecordedLog.LAST_INDEX;
 import static io.quorate.etcdutl.RecordedLog.time;
-
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.cli.terminal.Terminal;
@@ -35,20 +33,9 @@ import io.quorate.engine.server.offline.RestoredMember;
 import io.quorate.engine.server.offline.SnapshotRestore;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,6 +54,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the {@code backups} commands in-process on a file store. A restored snapshot file must
@@ -190,15 +186,15 @@ class BackupsCommandsTest {
         assertEquals(names(expected.resolve("member")), names(actual.resolve("member")));
         try (var a = OfflineState.open(expected, Optional.empty(), Map.of(), Duration.ZERO);
                 var b = OfflineState.open(actual, Optional.empty(), Map.of(), Duration.ZERO);
-                var reference = StateMachine.open(a.store());
-                var state = StateMachine.open(b.store())) {
+                var reference = StateWriter.open(a.store());
+                var state = StateWriter.open(b.store())) {
             assertEquals(log.at(30).revision() + 1000, state.revision());
-            assertEquals(reference.hashKv(0), state.hashKv(0));
-            assertEquals(reference.members(), state.members());
+            assertEquals(reference.kv().hashKv(0), state.kv().hashKv(0));
+            assertEquals(reference.membership().members(), state.membership().members());
             assertEquals(reference.auth().revision(), state.auth().revision());
-            assertTrue(state.lease(27).isPresent());
+            assertTrue(state.leases().get(27).isPresent());
             var records = new ByteArrayOutputStream();
-            try (var view = state.view()) {
+            try (var view = state.storage().view()) {
                 SnapshotStreamCodec.write(view, records);
             }
             assertContains(records.toString(ISO_8859_1), "user29", "/v2-30");

@@ -10,7 +10,7 @@ import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.Stores;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
@@ -22,7 +22,6 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider.Part;
-
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +67,7 @@ final class RecordedLog {
                                                 background,
                                                 (timing, nanos) -> {},
                                                 failure -> {}));
-                StateMachine state = StateMachine.open(store)) {
+                StateWriter state = StateWriter.open(store)) {
             for (int index = 1; index <= LAST_INDEX; index++) {
                 long requestId = index < forkIndex ? index : 1000 + index;
                 apply(index, requestId, command(index, requestId, state.revision()), state);
@@ -81,21 +80,21 @@ final class RecordedLog {
         byte[] key = ("key" + index % 7).getBytes(UTF_8);
         return switch (index % 13) {
             case 1 -> new Command.LeaseGrant(index, 3600);
-            case 2 -> new Command.Put(key, value, index - 1, false, false, false);
+            case 2 -> new Command.Put(key, value, index - 1);
             case 3 -> new AuthCommand.UserAdd("user" + index, "", true);
             case 4 ->
                     new Command.V2Write(new V2Command.Set("/v2-" + index, "v", false, 0, false, 1));
             case 7 -> new Command.Compact(revision - 1, false);
             case 9 ->
-                    new Command.DeleteRange("key0".getBytes(UTF_8), "key3".getBytes(UTF_8), false);
+                    new Command.DeleteRange("key0".getBytes(UTF_8), "key3".getBytes(UTF_8));
             // Rejected, because the lease does not exist.
-            case 10 -> new Command.Put(key, value, 999, false, false, false);
+            case 10 -> new Command.Put(key, value, 999);
             case 12 -> new Command.LeaseRevoke(index - 11);
-            default -> new Command.Put(key, value, 0, false, false, false);
+            default -> new Command.Put(key, value, 0);
         };
     }
 
-    private void apply(int index, long requestId, Command command, StateMachine state)
+    private void apply(int index, long requestId, Command command, StateWriter state)
             throws IOException {
         try {
             state.apply(command, new LogPosition(index, 1));
@@ -105,15 +104,15 @@ final class RecordedLog {
         state.commit(StateStore.Durability.LAZY).join();
         // A member takes snapshots while a compaction is unfinished.
         var stream = new ByteArrayOutputStream();
-        try (ReadView view = state.view()) {
+        try (ReadView view = state.storage().view()) {
             SnapshotStreamCodec.write(view, stream);
         }
-        while (state.isCompactionPending()) {
+        while (state.kv().isCompactionPending()) {
             state.compactStep(100);
             state.commit(StateStore.Durability.LAZY).join();
         }
         var file = new ByteArrayOutputStream();
-        try (ReadView view = state.view()) {
+        try (ReadView view = state.storage().view()) {
             BoltWriter.plan(new SnapshotExporter(view)).writeTo(file);
         }
         file.write(BoltFile.sha256().digest(file.toByteArray()));

@@ -2,11 +2,15 @@ package io.quorate.jmh;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.benchmarks.storage.BenchmarkStorageEnv;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -20,12 +24,6 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
-
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Measures applying and committing a batch of puts on an in-memory state store. Results are per
@@ -45,7 +43,7 @@ public class ApplyBenchmark {
     private final byte[] value = new byte[256];
     private final byte[][] keys = new byte[KEYS][];
     private BenchmarkStorageEnv storage;
-    private StateMachine stateMachine;
+    private StateWriter stateMachine;
     private long index;
 
     /**
@@ -60,7 +58,7 @@ public class ApplyBenchmark {
         index = 0;
         // The memory backend does not use its directory.
         storage = new BenchmarkStorageEnv(new MemoryStorageProvider(), Map.of(), Path.of(""));
-        stateMachine = StateMachine.open(storage.openState());
+        stateMachine = StateWriter.open(storage.openState());
     }
 
     @TearDown(Level.Iteration)
@@ -75,7 +73,7 @@ public class ApplyBenchmark {
         for (int i = 0; i < BATCH_SIZE; i++) {
             byte[] key = keys[random.nextInt(KEYS)];
             stateMachine.apply(
-                    new Command.Put(key, value, 0, false, false, false),
+                    new Command.Put(key, value, 0),
                     new LogPosition(++index, 1));
         }
         return stateMachine.commit(Durability.LAZY);

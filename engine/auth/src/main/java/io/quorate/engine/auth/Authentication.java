@@ -2,7 +2,7 @@ package io.quorate.engine.auth;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
@@ -10,9 +10,6 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -26,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves authentication tokens to users. Thread-safe, except that {@link #onApplied} and {@link
@@ -50,7 +48,7 @@ public final class Authentication {
     /** The maximum number of callers that wait for a login. Anyone can present such a token. */
     static final int MAX_WAITERS = 4096;
 
-    private final StateMachine state;
+    private final StateReader state;
     private final TokenProvider tokenProvider;
     private final LongSupplier nanoTime;
     private final InstantSource wallClock;
@@ -96,7 +94,7 @@ public final class Authentication {
      * @param readIndex starts a ReadIndex request, which completes once that index is applied
      */
     public Authentication(
-            StateMachine state,
+            StateReader state,
             TokenConfig tokenConfig,
             long maxTokenBytes,
             LongSupplier nanoTime,
@@ -118,7 +116,7 @@ public final class Authentication {
      * @param maxWaitNanos how long a caller waits for this member to apply the login of its token
      */
     Authentication(
-            StateMachine state,
+            StateReader state,
             TokenProvider tokenProvider,
             LongSupplier nanoTime,
             InstantSource wallClock,
@@ -226,7 +224,7 @@ public final class Authentication {
     }
 
     private Caller requireSupported(Caller caller) {
-        if (caller.isExternal() && !state.protocol().supportsExternalUsers()) {
+        if (caller.isExternal() && state.protocol().isEtcdCompatible()) {
             throw EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception();
         }
         return caller;
@@ -338,14 +336,15 @@ public final class Authentication {
             }
             case AuthCommand.Disable disable -> invalidateAll();
             case AuthCommand.UserAdd add ->
-                    credentialRevisions.put(add.name(), state.auth().revision());
-            case AuthCommand.UserDelete(String name) -> {
+                    credentialRevisions.put(add.request().getName(), state.auth().revision());
+            case AuthCommand.UserDelete(var delete) -> {
+ String name = delete.getName();
                 credentialRevisions.remove(name);
                 tokenProvider.invalidate(name);
             }
             case AuthCommand.UserChangePassword change -> {
-                credentialRevisions.put(change.name(), state.auth().revision());
-                tokenProvider.invalidate(change.name());
+                credentialRevisions.put(change.request().getName(), state.auth().revision());
+                tokenProvider.invalidate(change.request().getName());
             }
             default -> {
                 // No other command issues or invalidates tokens.

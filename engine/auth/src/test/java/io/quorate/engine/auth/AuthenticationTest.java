@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
@@ -14,10 +14,6 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -25,6 +21,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests token resolution with a fake clock. */
 class AuthenticationTest {
@@ -32,8 +30,8 @@ class AuthenticationTest {
     private static final long MAX_TOKEN_BYTES = 20_000;
     private static final long MAX_WAIT_NANOS = Duration.ofSeconds(7).toNanos();
 
-    private final StateMachine state =
-            StateMachine.open(
+    private final StateWriter state =
+            StateWriter.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
     private long nowNanos = Long.MAX_VALUE - MAX_WAIT_NANOS / 2;

@@ -1,14 +1,13 @@
 package io.quorate.engine.auth;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -22,14 +21,6 @@ import io.quorate.spi.authentication.Decision;
 import io.quorate.spi.authentication.Identity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,6 +35,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the sessions and permissions of external users, and calls to faulty plugins. */
 class ExternalUsersTest {
@@ -54,8 +51,8 @@ class ExternalUsersTest {
     private static final byte[] KEY = {'k'};
     private static final byte[] EMPTY = {};
 
-    private final StateMachine state =
-            StateMachine.open(
+    private final StateWriter state =
+            StateWriter.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
     private final List<Credentials> calls = new CopyOnWriteArrayList<>();
@@ -77,7 +74,7 @@ class ExternalUsersTest {
         apply(new AuthCommand.UserGrantRole("root", "root"));
         apply(new AuthCommand.RoleAdd("app"));
         var permission = new Permission(Permission.READWRITE, KEY, EMPTY);
-        apply(new AuthCommand.RoleGrantPermission("app", Optional.of(permission)));
+        apply(new AuthCommand.RoleGrantPermission("app", permission));
         apply(new AuthCommand.Enable());
     }
 
@@ -178,11 +175,11 @@ class ExternalUsersTest {
         }
         Caller alice = member.resolveCaller(token).join();
 
-        apply(new Command.Put(KEY, KEY, 0, false, false, false), alice);
+        apply(new Command.Put(KEY, KEY, 0), alice);
         apply(new AuthCommand.RoleGet("app"), alice);
         for (Command command :
                 List.of(
-                        new Command.DeleteRange(new byte[] {'x'}, EMPTY, false),
+                        new Command.DeleteRange(new byte[] {'x'}, EMPTY),
                         new AuthCommand.UserList(),
                         new AuthCommand.UserGet("first:alice"),
                         new AuthCommand.RoleGet("root"))) {

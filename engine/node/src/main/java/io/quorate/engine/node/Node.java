@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
-
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.Request;
@@ -27,7 +26,9 @@ import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.RaftStatus;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.StateReader;
+import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -38,7 +39,6 @@ import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Base64;
@@ -210,7 +210,7 @@ public final class Node implements AutoCloseable {
         applyWorker = workers.start("apply-" + memberIdHex(), components.applyLoop);
         raftWorker = workers.start("raft-" + memberIdHex(), components.raftLoop);
         lessorWorker = workers.start("lessor-" + memberIdHex(), components.lessor);
-        if (components.state.isRemovedMember(components.identity.memberId())) {
+        if (components.state.membership().isRemoved(components.identity.memberId())) {
             components.shutdown.onRemoved();
         } else {
             components.publisher.publish();
@@ -444,7 +444,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Returns the state machine for reading. Only this node may modify it. */
-    public StateMachine state() {
+    public StateReader state() {
         return components.state;
     }
 
@@ -467,14 +467,14 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Hashes the keys up to a revision; see {@link StateMachine#hashKv}. Blocks while it reads
+     * Hashes the keys up to a revision; see {@link KvReader#hashKv}. Blocks while it reads
      * them.
      */
     public KvHash hashKv(long revision) {
         return components.maintenance.hashKv(revision);
     }
 
-    /** Hashes the whole store; see {@link StateMachine#hash}. */
+    /** Hashes the whole store; see {@link StorageReader#hash}. */
     public StoreHash hash() {
         return components.maintenance.hash();
     }
@@ -513,10 +513,10 @@ public final class Node implements AutoCloseable {
                 view.commit(),
                 appliedIndex(),
                 isLearner(),
-                components.state.sizeOnDisk(),
-                components.state.sizeInUse(),
+                components.state.storage().sizeOnDisk(),
+                components.state.storage().sizeInUse(),
                 clusterVersion(),
-                components.state.members());
+                components.state.membership().members());
     }
 
     /**
@@ -633,7 +633,7 @@ public final class Node implements AutoCloseable {
     }
 
     private String clusterVersion() {
-        return components.state.clusterVersion().orElse("");
+        return components.state.membership().clusterVersion().orElse("");
     }
 
     private String memberIdHex() {
@@ -699,7 +699,7 @@ public final class Node implements AutoCloseable {
         // Stop the apply loop only after the Raft thread, which feeds it, has stopped.
         components.applyLoop.stop();
         applyWorker.join();
-        components.state.close();
+        components.closeState();
         try (components.store) {
             components.log.close();
         }

@@ -26,8 +26,6 @@ import io.quorate.engine.node.maintenance.V2StoreChecker;
 import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
-import io.quorate.engine.node.membership.ExistingCluster;
-import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.membership.MemberPublisher;
@@ -74,8 +72,9 @@ import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.state.HeapGuard;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateReader;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -86,7 +85,6 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -128,7 +126,7 @@ final class NodeComponents {
 
     final RaftLog log;
     final StateStore store;
-    final StateMachine state;
+    final StateReader state;
     final LogIdentity identity;
     final IdentityGate identityGate;
     final List<Member> initialPeers;
@@ -160,6 +158,7 @@ final class NodeComponents {
     /** A separate connection pool, so that slow requests cannot delay lease renewals. */
     final PeerHttpClient renewalClient;
 
+    private final StateWriter writer;
     private final NodeConfig config;
     private final RaftMemory memory;
     private final NodeRuntime runtime;
@@ -196,24 +195,15 @@ final class NodeComponents {
         this.metrics = new NodeMetrics(registry);
         this.log = log;
         this.store = new InstrumentedStateStore(store, metrics, nanoTime);
-        this.state =
-                StateMachine.open(
-                        this.store,
-                        StateOptions.DEFAULT.with(config.memory()),
-                        task -> runtime.workers().execute("watch-dispatch", task));
+        this.writer = StateWriter.open(this.store, StateOptions.DEFAULT.with(config.memory()), task -> runtime.workers().execute("watch-dispatch", task));
+ this.state = writer.reader();
 
         // Identity and initial state.
         var etcdApplySettings =
                 new EtcdApplySettings(config.minLeaseTtl(), clusterSettings.maxLearners());
-        boolean isFirstStart = FirstStartValidator.isFirstStart(log, state.applied());
+        
         var bootstrap = Bootstrap.of(config, clusterSettings, log, state);
-        if (isFirstStart
-                && mayHaveEtcdPeers(clusterSettings)
-                && !state.protocol().isEtcdCompatible()) {
-            state.initializeProtocol(etcdApplySettings);
-        } else {
-            state.setEtcdSettings(etcdApplySettings);
-        }
+        writer.setEtcdSettings(etcdApplySettings);
         this.identity = bootstrap.identity();
         this.identityGate = new IdentityGate(config, clusterSettings, log, state, runtime);
         this.initialPeers = bootstrap.initialPeers();
@@ -235,7 +225,7 @@ final class NodeComponents {
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
-                        config.maintenance(), state::quotaBytes, state::hasCompactedHistory);
+                        config.maintenance(), state.storage()::quotaBytes, state.kv()::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
@@ -273,14 +263,14 @@ final class NodeComponents {
                                 .transportFactory()
                                 .flatMap(TransportFactory::sslSocketFactory));
         var hashClient =
-                new PeerHashClient(identity, identityGate::identity, state::members, peerClient);
+                new PeerHashClient(identity, identityGate::identity, state.membership()::members, peerClient);
         boolean standalone = clusterSettings.transportFactory().isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
                         standalone ? PeerHashes.NONE : hashClient,
                         standalone ? V2StoreChecker.PeerV2Hashes.NONE : hashClient::fetchV2Hashes);
         if (config.maintenance().corruptCheck().compactionPeriod().isPositive()) {
-            state.requireCompactionHashes();
+            writer.requireCompactionHashes();
         }
         if (config.maintenance().corruptCheck().initial()) {
             corruptionChecker.initialCheck();
@@ -290,7 +280,7 @@ final class NodeComponents {
         this.publisher =
                 new MemberPublisher(
                         identity, config, timeout, this::publishAttributes, shutdown::isStopping);
-        var versionClient = new PeerVersionClient(memberId, state::members, peerClient);
+        var versionClient = new PeerVersionClient(memberId, state.membership()::members, peerClient);
         boolean requestsEtcdProtocol =
                 clusterSettings
                         .transportFactory()
@@ -335,7 +325,7 @@ final class NodeComponents {
         // Raft, the peers, and the Raft and apply loops.
         var snapshots =
                 new OutgoingSnapshots(
-                        state::view,
+                        state.storage()::view,
                         new VersionedSnapshotFormat(
                                 clusterSettings
                                         .transportFactory()
@@ -396,11 +386,6 @@ final class NodeComponents {
                         nanoTime);
     }
 
-    /** Returns whether a new member must start at protocol version 0 instead of 1. */
-    private static boolean mayHaveEtcdPeers(ClusterSettings settings) {
-        return settings.transportFactory().isPresent()
-                && settings.clusterToJoin().filter(ExistingCluster::legacyLog).isEmpty();
-    }
 
     /**
      * Publishes the member's attributes. This is also the first sync point for auth tokens, so a
@@ -427,11 +412,11 @@ final class NodeComponents {
     }
 
     private void checkStateMemory() {
-        if (stateMemory.update(applyBacklog() <= 0, state.hasCompactedHistory())) {
+        if (stateMemory.update(applyBacklog() <= 0, state.kv().hasCompactedHistory())) {
             var _ = proposer.raiseMemoryAlarm();
         }
         // The alarm cannot stop entries that members with more memory have already committed.
-        if (state.memoryBytes() > 2 * config.memory().stateBytes()) HeapGuard.check();
+        if (state.storage().memoryBytes() > 2 * config.memory().stateBytes()) HeapGuard.check();
     }
 
     private void retryCommit() {
@@ -442,6 +427,11 @@ final class NodeComponents {
     private long applyBacklog() {
         return raftLoop.view().commit() - applyLoop.applied().index();
     }
+
+    /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */
+    void closeState() {
+ writer.close();
+ }
 
     /** Starts automatic compaction and the periodic corruption checks. */
     PeriodicTasks startPeriodicTasks() {
@@ -463,7 +453,7 @@ final class NodeComponents {
         return new CorruptionChecker(
                 identity.memberId(),
                 new CorruptionChecker.Host(
-                        maintenance::hashKv, state::compactionHashes, readBarrier),
+                        maintenance::hashKv, state.kv()::compactionHashes, readBarrier),
                 peerHashes,
                 new V2StoreChecker(identity.memberId(), state.v2Store(), v2Hashes, readBarrier),
                 corruptMemberId ->
@@ -524,8 +514,7 @@ final class NodeComponents {
     private PeerManager createPeerManager(TransportFactory transportFactory) {
         return new PeerManager(
                 identity,
-                config.peerUrls(),
-                state,
+                config.peerUrls(), state, writer::beginInstall,
                 inbox::postFromPeer,
                 shutdown::onRemoved,
                 shutdown::fail,
@@ -578,13 +567,12 @@ final class NodeComponents {
                 new ApplyObserver(
                         metrics,
                         identity,
-                        state.clusterVersion().orElse(""),
+                        state.membership().clusterVersion().orElse(""),
                         publisher.versionKnown(),
                         versionMonitor::updateIfNeeded,
                         config.maintenance().slowApplyThreshold(),
                         runtime.wallClock());
-        return new ApplyLoop(
-                state,
+        return new ApplyLoop(writer,
                 pendingProposals,
                 checkpointer,
                 observer,
@@ -592,8 +580,7 @@ final class NodeComponents {
                 quota,
                 proposer::raiseQuotaAlarm,
                 this::checkStateMemory,
-                new CompactionScheduler(
-                        state,
+                new CompactionScheduler(writer,
                         config.maintenance().compactionThrottle(),
                         quota,
                         stateMemory,
@@ -717,8 +704,8 @@ final class NodeComponents {
 
         @Override
         public void onMembershipChanged() {
-            peers.ifPresent(present -> present.updatePeers(state.members()));
-            if (state.isRemovedMember(identity.memberId())) {
+            peers.ifPresent(present -> present.updatePeers(state.membership().members()));
+            if (state.membership().isRemoved(identity.memberId())) {
                 shutdown.onRemoved();
             }
         }
@@ -739,11 +726,11 @@ final class NodeComponents {
             NodeConfig config,
             RaftLog log,
             StateStore store,
-            StateMachine state,
+            StateReader state,
             MetricRegistry registry) {
         MemoryBudget memory = config.memory();
         LongSupplier stateBytes =
-                () -> state.memoryBytes() + (config.stateInHeap() ? store.sizeOnDisk() : 0);
+                () -> state.storage().memoryBytes() + (config.stateInHeap() ? store.sizeOnDisk() : 0);
         LongSupplier storageBytes =
                 () -> log.memoryBytes() + (config.stateInHeap() ? 0 : store.memoryBytes());
         MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);

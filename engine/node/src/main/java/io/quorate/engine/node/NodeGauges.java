@@ -2,7 +2,7 @@ package io.quorate.engine.node;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.state.watch.WatchHub;
-import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreReader;
 
 /** Registers the metrics that are read from a running member at each scrape, under etcd's names. */
 final class NodeGauges {
@@ -43,7 +43,7 @@ final class NodeGauges {
         registry.gauge(
                 "etcd_debugging_mvcc_keys_total",
                 "Total number of keys.",
-                () -> node.state().keyCount());
+                () -> node.state().kv().keyCount());
         registry.gauge(
                 "etcd_debugging_auth_revision",
                 "The current revision of auth store.",
@@ -55,7 +55,7 @@ final class NodeGauges {
         registry.gauge(
                 "etcd_debugging_mvcc_compact_revision",
                 "The revision of the last compaction in store.",
-                () -> node.state().compactRevision());
+                () -> node.state().kv().compactRevision());
         registry.gauge(
                 "quorate_cluster_protocol_version",
                 "The cluster protocol version that this member has applied. 0 is compatible with"
@@ -65,7 +65,7 @@ final class NodeGauges {
         registerV2Gauges(registry, node.state().v2Store());
     }
 
-    private static void registerV2Gauges(MetricRegistry registry, V2Store store) {
+    private static void registerV2Gauges(MetricRegistry registry, V2StoreReader store) {
         registry.counter(
                 "etcd_debugging_store_expires_total",
                 "Total number of expired keys.",

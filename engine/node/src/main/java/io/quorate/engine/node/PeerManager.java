@@ -28,7 +28,7 @@ import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.raft.protocol.Snapshot;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
@@ -40,7 +40,6 @@ import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -58,6 +57,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -83,9 +83,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     /** Ticks between two checks for peers whose recorded URLs may be stale. */
     private static final int STALE_URL_CHECK_TICKS = 20;
 
-    private static final String LEGACY_PEER_WARNING =
-            "peer runs etcd or an earlier build and cannot follow the cluster protocol version;"
-                    + " upgrade it, or restart a member with --transport=rafthttp if it runs etcd";
+    private static final String ETCD_PEER_WARNING =
+            "peer runs etcd and cannot follow the cluster protocol version; restart a member with --transport=rafthttp";
 
     /** The decoding overhead of a batch that every connection may have at the same time. */
     private static final long MAX_CONCURRENT_OVERHEAD_BYTES = 128 << 10;
@@ -94,7 +93,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private static final int MAX_CONCURRENT_PROPOSAL_BYTES = 4 << 10;
 
     private final LogIdentity identity;
-    private final StateMachine state;
+    private final StateReader state;
+ private final Function<LogPosition, SnapshotInstaller> beginInstall;
     private final Consumer<RaftEvent> raftEventSink;
     private final Runnable onRemoved;
     private final Consumer<Throwable> onFailure;
@@ -138,7 +138,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
     PeerManager(
             LogIdentity identity,
             List<String> peerUrls,
-            StateMachine state,
+            StateReader state,
+ Function<LogPosition, SnapshotInstaller> beginInstall,
             Consumer<RaftEvent> raftEventSink,
             Runnable onRemoved,
             Consumer<Throwable> onFailure,
@@ -150,10 +151,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
             TransportFactory transportFactory) {
         this.identity = identity;
         this.state = state;
+ this.beginInstall = beginInstall;
         this.raftEventSink = raftEventSink;
         this.onRemoved = onRemoved;
         this.onFailure = onFailure;
-        this.gate = new ProtocolGate(state, negotiator, transportFactory::usesEtcdProtocol);
+        this.gate = new ProtocolGate(state, negotiator);
         this.identityGate = identityGate;
         this.diskMonitor = diskMonitor;
         this.snapshotFormat = new VersionedSnapshotFormat(transportFactory.etcdSnapshotFormat());
@@ -190,7 +192,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         recordedPeers.putAll(desiredPeers);
         // An unknown peer that has connected is kept until it is known to be removed.
         registeredPeers.forEach((id, peer) -> {
-            if (!state.isRemovedMember(id)) {
+            if (!state.membership().isRemoved(id)) {
                 desiredPeers.putIfAbsent(id, peer);
             }
         });
@@ -252,7 +254,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private void makeRoomForUnknownPeer() {
         var unknownIds = new LinkedHashSet<>(announcedPeers.keySet());
         unknownIds.removeAll(recordedPeers.keySet());
-        state.members().forEach(member -> unknownIds.remove(member.id()));
+        state.membership().members().forEach(member -> unknownIds.remove(member.id()));
         if (unknownIds.size() >= MAX_UNKNOWN_PEERS) removePeer(unknownIds.getFirst());
     }
 
@@ -286,7 +288,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     private boolean isDeliverable(Envelope envelope) {
         if (!gate.isUndeliverable(envelope)) return true;
-        warnOnce(envelope.message().to(), LEGACY_PEER_WARNING);
+        warnOnce(envelope.message().to(), ETCD_PEER_WARNING);
         return false;
     }
 
@@ -404,7 +406,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final class InboundHandler implements PeerHandler {
         @Override
         public Optional<RejectionReason> admit(Peer from) {
-            if (state.isRemovedMember(from.memberId())) {
+            if (state.membership().isRemoved(from.memberId())) {
                 return Optional.of(RejectionReason.REMOVED);
             }
             synchronized (PeerManager.this) {
@@ -476,8 +478,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 if (!gate.accept(from, envelope)) {
                     warnOnce(
                             from,
-                            "dropped entries of another cluster protocol version; if this persists,"
-                                    + " upgrade all members to the same build");
+                            "dropped a forwarded proposal that the etcd members of the cluster cannot apply");
                     return;
                 }
                 appendStatistics.received(message, bytes.length);
@@ -574,7 +575,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             LogPosition position =
                     new LogPosition(
                             message.requireSnapshot().index(), message.requireSnapshot().term());
-            SnapshotInstaller installer = state.beginInstall(position);
+            SnapshotInstaller installer = beginInstall.apply(position);
             boolean staged = false;
             try {
                 snapshotFormat.read(message.requireSnapshot(), body, installer);
@@ -652,8 +653,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
         /** A restored member must not yield to a stranger from the cluster that it replaces. */
         private boolean mayReportRemoval(long peerId) {
             return identityGate.startedEmpty()
-                    ? !state.isRemovedMember(peerId)
-                    : state.members().stream().anyMatch(member -> member.id() == peerId);
+                    ? !state.membership().isRemoved(peerId)
+                    : state.membership().members().stream().anyMatch(member -> member.id() == peerId);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestCluster.until;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -13,17 +12,15 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 @Tag("ci")
@@ -42,7 +39,7 @@ final class ClusterIT {
                 }
                 i++;
             }
-            assertEquals(3, cluster.leader().node.state().members().size());
+            assertEquals(3, cluster.leader().node.state().membership().members().size());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -106,7 +103,7 @@ final class ClusterIT {
                             candidateLog,
                             TestCluster.openState(TestCluster.memoryProvider(), null));
             cluster.awaitReady();
-            until(() -> candidate.node.state().clusterVersion().isPresent());
+            until(() -> candidate.node.state().membership().clusterVersion().isPresent());
             Replica leader = cluster.leader();
             if (leader == candidate) {
                 Replica other = cluster.followers().getFirst();
@@ -330,7 +327,7 @@ final class ClusterIT {
                 TestMember.await(replica.node.readBarrier());
                 assertEquals(
                         List.of(7L),
-                        replica.node.state().members().stream()
+                        replica.node.state().membership().members().stream()
                                 .map(Member::id)
                                 .filter(id -> id == 7 || id == 8)
                                 .toList());

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,7 +13,7 @@ import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
 import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
 import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Alarm;
@@ -23,15 +22,13 @@ import io.quorate.engine.state.mvcc.RevisionPins.Pin;
 import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /**
  * Tests that compacted history raises no alarm and stays bounded, although nothing else lets its
@@ -48,7 +45,7 @@ class CompactedHistoryTest {
     private final SimulatedStore store = new SimulatedStore();
     private final AtomicLong peakStoreBytes = new AtomicLong();
     private TestMember member;
-    private StateMachine state;
+    private StateReader state;
 
     @AfterEach
     void stop() {
@@ -58,7 +55,7 @@ class CompactedHistoryTest {
     @Test
     void readerLosesItsRevisionOnlyWhenTheQuotaIsExceeded() {
         start(QUOTA, TestMember.CONFIG);
-        Pin pin = state.pins().pin(state.revision());
+        Pin pin = state.kv().pins().pin(state.revision());
 
         for (int i = 0; i < 100; i++) {
             compact(await(member.put("k", VALUE)).revision());
@@ -117,7 +114,7 @@ class CompactedHistoryTest {
     void compactedKeysRaiseNoMemoryAlarm() {
         MemoryBudget memory = MemoryBudget.ofHeap(16 << 20);
         start(-1, TestMember.CONFIG.with(memory));
-        Pin pin = state.pins().pin(state.revision());
+        Pin pin = state.kv().pins().pin(state.revision());
         String suffix = "k".repeat((int) (memory.stateBytes() / 100));
         int written = 0;
 
@@ -127,11 +124,11 @@ class CompactedHistoryTest {
             if (put.handle((result, thrown) -> thrown != null).join()) {
                 assertEquals(EtcdError.OVERLOADED, errorOf(put));
                 member.advanceClock(Duration.ofSeconds(10));
-                TestCluster.until(() -> state.memoryBytes() <= memory.stateBytes());
+                TestCluster.until(() -> state.storage().memoryBytes() <= memory.stateBytes());
                 continue;
             }
             written++;
-            var delete = new Command.DeleteRange(key, new byte[0], false);
+            var delete = new Command.DeleteRange(key, new byte[0]);
             compact(await(member.node.propose(delete)).revision());
         }
 
@@ -144,7 +141,7 @@ class CompactedHistoryTest {
         MemoryBudget memory = MemoryBudget.ofHeap(16 << 20);
         start(-1, TestMember.CONFIG.with(memory));
         String suffix = "k".repeat((int) (memory.stateBytes() / 100));
-        for (int i = 0; state.memoryBytes() < memory.stateBytes() / 100 * 95; i++) {
+        for (int i = 0; state.storage().memoryBytes() < memory.stateBytes() / 100 * 95; i++) {
             await(member.put(i + suffix, ""));
         }
         List<Command> commands = new ArrayList<>();

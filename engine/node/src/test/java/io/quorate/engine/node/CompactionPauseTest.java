@@ -1,7 +1,6 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -17,16 +16,14 @@ import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.mvcc.RevisionPins.Pin;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests the pauses between compaction batches. The test decides when each pause ends. */
 class CompactionPauseTest {
@@ -115,7 +112,7 @@ class CompactionPauseTest {
     private CompletableFuture<Result> compactWhileWriting() throws InterruptedException {
         CompletableFuture<Result> compaction;
         Pause blocked;
-        try (Pin _ = member.node.state().pins().pin(1)) {
+        try (Pin _ = member.node.state().kv().pins().pin(1)) {
             compaction = writeVersionsAndCompact();
             blocked = pauses.take();
             await(member.put("other", "v"));

@@ -1,7 +1,6 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,19 +9,17 @@ import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ExistingCluster;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Restarts from a state store that was last flushed at an arbitrary index of the log. */
 @Timeout(120)
@@ -49,7 +46,7 @@ final class LaggingStateTest {
             Member addedMember = leader.addMember("http://member:300", true);
             await(leader.put("key", "after"));
             var existingCluster =
-                    new ExistingCluster(leader.node.clusterId(), leader.node.state().members());
+                    new ExistingCluster(leader.node.clusterId(), leader.node.state().membership().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(
@@ -123,7 +120,7 @@ final class LaggingStateTest {
                         cluster.startForced("a", logCopy, stateStoreAt(logCopy, index))) {
                     await(forcedReplica.node.ready());
                     assertEquals("value", forcedReplica.get("key"), "index " + index);
-                    assertEquals(1, forcedReplica.node.state().members().size(), "index " + index);
+                    assertEquals(1, forcedReplica.node.state().membership().members().size(), "index " + index);
                 }
             }
         }
@@ -156,7 +153,7 @@ final class LaggingStateTest {
     /** Returns a state store that has applied the log up to and including an index. */
     private static SimulatedStore stateStoreAt(SimulatedLog log, long index) {
         var store = new SimulatedStore();
-        try (StateMachine state = StateMachine.open(store)) {
+        try (StateWriter state = StateWriter.open(store)) {
             LogReplayer.replay(log, index, state, command -> true);
         }
         return store;

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -15,11 +14,6 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests leases on a single member with a manual clock. */
 class LeaseExpiryTest {
@@ -70,9 +67,9 @@ class LeaseExpiryTest {
         long committedIndexBefore = member.node.committedIndex();
         member.advanceClock(Duration.ofMillis(9_900));
         await(member.node.readBarrier());
-        assertTrue(member.node.state().lease(7).isPresent());
+        assertTrue(member.node.state().leases().get(7).isPresent());
         member.advanceClock(SCAN_INTERVAL);
-        awaitCondition(() -> member.node.state().lease(7).isEmpty());
+        awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
         assertEquals(null, member.get("k"));
         assertTrue(member.node.committedIndex() > committedIndexBefore);
         awaitCondition(() -> hasMetricLine("etcd_debugging_server_lease_expired_total 1"));
@@ -92,7 +89,7 @@ class LeaseExpiryTest {
                 Optional.of(new LeaseTimeToLive(7, 10, 10)), await(member.node.leaseTimeToLive(7)));
         member.advanceClock(Duration.ofMillis(9_900));
         await(member.node.readBarrier());
-        assertTrue(member.node.state().lease(7).isPresent());
+        assertTrue(member.node.state().leases().get(7).isPresent());
         assertEquals(0, await(member.node.renewLease(8)));
         assertEquals(Optional.empty(), await(member.node.leaseTimeToLive(8)));
     }
@@ -134,7 +131,7 @@ class LeaseExpiryTest {
         ByteBuffer ttls = ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request)));
         assertEquals(List.of(-1L, 60L), List.of(ttls.getLong(), ttls.getLong()));
         log.release();
-        awaitCondition(() -> member.node.state().lease(7).isEmpty());
+        awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
         assertEquals(0, await(member.node.renewLease(7)));
         ttls = ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request)));
         assertEquals(List.of(0L, 60L), List.of(ttls.getLong(), ttls.getLong()));
@@ -151,7 +148,7 @@ class LeaseExpiryTest {
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 10, 11)), await(member.node.leaseTimeToLive(7)));
         member.advanceClock(Duration.ofSeconds(10).plus(ELECTION_TIMEOUT));
-        awaitCondition(() -> member.node.state().lease(7).isEmpty());
+        awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
     }
 
     @Test
@@ -163,13 +160,13 @@ class LeaseExpiryTest {
         grant(7, 1000);
         member.advanceClock(Duration.ofSeconds(400));
         awaitCondition(
-                () -> member.node.state().lease(7).equals(Optional.of(new Lease(7, 1000, 600))));
+                () -> member.node.state().leases().get(7).equals(Optional.of(new Lease(7, 1000, 600))));
         restart(configWithCheckpoints());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 601)),
                 await(member.node.leaseTimeToLive(7)));
         assertEquals(1000, await(member.node.renewLease(7)));
-        assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().lease(7));
+        assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().leases().get(7));
         restart(configWithCheckpoints());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 1001)),
@@ -183,7 +180,7 @@ class LeaseExpiryTest {
         member.advanceClock(Duration.ofSeconds(400));
         member.advanceClock(SCAN_INTERVAL);
         await(member.node.readBarrier());
-        assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().lease(7));
+        assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().leases().get(7));
     }
 
     @Test
@@ -194,7 +191,7 @@ class LeaseExpiryTest {
         var revoke = new Command.LeaseRevoke(7);
         assertEquals(EtcdError.NOT_LEADER, errorOf(member.node.propose(revoke, term - 1)));
         assertEquals(EtcdError.NOT_LEADER, errorOf(member.node.propose(revoke, term + 1)));
-        assertTrue(member.node.state().lease(7).isPresent());
+        assertTrue(member.node.state().leases().get(7).isPresent());
         await(member.node.propose(revoke, term));
     }
 
@@ -226,11 +223,11 @@ class LeaseExpiryTest {
         grants.forEach(TestMember::await);
         member.advanceClock(Duration.ofSeconds(10));
         // The clock does not advance here; another scan would revoke more leases.
-        TestCluster.until(() -> member.node.state().leases().size() == leaseCount - 500);
+        TestCluster.until(() -> member.node.state().leases().all().size() == leaseCount - 500);
         member.advanceClock(SCAN_INTERVAL);
-        TestCluster.until(() -> member.node.state().leases().size() == leaseCount - 1000);
+        TestCluster.until(() -> member.node.state().leases().all().size() == leaseCount - 1000);
         member.advanceClock(SCAN_INTERVAL);
-        awaitCondition(() -> member.node.state().leases().isEmpty());
+        awaitCondition(() -> member.node.state().leases().all().isEmpty());
     }
 
     @Test
@@ -382,7 +379,7 @@ class LeaseExpiryTest {
     private void put(String key, long lease) {
         await(
                 member.node.propose(
-                        new Command.Put(bytes(key), bytes("v"), lease, false, false, false)));
+                        new Command.Put(bytes(key), bytes("v"), lease)));
     }
 
     private boolean hasMetricLine(String line) {

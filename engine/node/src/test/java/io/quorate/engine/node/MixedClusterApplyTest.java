@@ -2,7 +2,6 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.putCommand;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
-
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.DowngradeVersionTestRequest;
@@ -23,13 +21,14 @@ import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.state.EtcdCompatibility;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
@@ -54,10 +53,6 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -65,6 +60,8 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /**
  * Applies logs as etcd writes them. Covers the compatibility table in
@@ -77,13 +74,13 @@ final class MixedClusterApplyTest {
 
     private final RaftLog log = new MemoryStorageProvider().openLog(TestStorage.env(null));
     private final StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
-    private final StateMachine state = StateMachine.open(store);
+    private final StateWriter state = StateWriter.open(store);
     private final EtcdCompatibility compatibility = new EtcdCompatibility(state);
 
     @BeforeEach
     void bootstrapCluster() {
         log.initialize(new LogIdentity(1, 0xa));
-        state.initializeProtocol(new EtcdApplySettings(2, 2));
+        state.setEtcdSettings(new EtcdApplySettings(2, 2));
         apply(memberAdd(0xa, false));
     }
 
@@ -98,8 +95,8 @@ final class MixedClusterApplyTest {
 
         assertEquals(
                 List.of(new Member(0xa, "one", List.of("http://p10"), List.of("http://c"), false)),
-                state.members());
-        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+                state.membership().members());
+        assertEquals(Optional.of("3.5.0"), state.membership().clusterVersion());
         assertEquals(3, state.v2Store().index());
     }
 
@@ -131,12 +128,12 @@ final class MixedClusterApplyTest {
 
         assertTrue(compatibility.findIncompatibility(V2_WRITE, Caller.ANONYMOUS).isPresent());
         assertEquals(0, state.v2Store().index());
-        assertEquals(0, StateMachine.open(store).v2Store().index());
+        assertEquals(0, StateWriter.open(store).v2Store().index());
     }
 
     @Test
     void readOnlyEntriesAreNoOps() {
-        StoreHash before = state.hash();
+        StoreHash before = state.storage().hash();
         apply(InternalRaftRequest.newBuilder().setAlarm(AlarmRequest.getDefaultInstance()));
         apply(InternalRaftRequest.newBuilder().setRange(RangeRequest.getDefaultInstance()));
         apply(
@@ -144,14 +141,14 @@ final class MixedClusterApplyTest {
                         .setDowngradeVersionTest(DowngradeVersionTestRequest.getDefaultInstance()));
         apply(v2Request("QGET", "/1/a", ""));
 
-        assertEquals(before, state.hash());
+        assertEquals(before, state.storage().hash());
         assertEquals(5, state.applied().index());
     }
 
     @Test
     void leaseTtlIsRaisedToMinimumOnApply() {
         apply(new Command.LeaseGrant(7, 1));
-        assertEquals(2, state.lease(7).orElseThrow().ttl());
+        assertEquals(2, state.leases().get(7).orElseThrow().ttl());
     }
 
     @Test
@@ -163,7 +160,7 @@ final class MixedClusterApplyTest {
         apply(memberAdd(0xd, true));
         apply(memberAdd(0xe, true));
 
-        assertEquals(List.of(0xaL, 0xbL, 0xdL), state.members().stream().map(Member::id).toList());
+        assertEquals(List.of(0xaL, 0xbL, 0xdL), state.membership().members().stream().map(Member::id).toList());
     }
 
     @Test
@@ -186,22 +183,10 @@ final class MixedClusterApplyTest {
 
     @Test
     void onlyProposerExecutesTxnReadsBeforeVersion37() {
-        var write = new Command.PutOp(putCommand("k", "v"));
+        var write = putCommand("k", "v");
         var read =
                 new Command.RangeOp(
-                        new RangeQuery(
-                                bytes("k"),
-                                new byte[0],
-                                0,
-                                0,
-                                RangeQuery.Order.NONE,
-                                RangeQuery.SortTarget.KEY,
-                                false,
-                                false,
-                                0,
-                                0,
-                                0,
-                                0));
+                        new RangeQuery(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build()));
         var txn = new Command.Txn(List.of(), List.of(read, write), List.of(read));
 
         setClusterVersion("3.6.0");
@@ -250,12 +235,12 @@ final class MixedClusterApplyTest {
         apply(new AuthCommand.UserAdd("root", "", true));
         apply(new AuthCommand.UserGrantRole("root", "root"));
         apply(new AuthCommand.Enable());
-        StoreHash before = state.hash();
+        StoreHash before = state.storage().hash();
 
         apply(requestWithLatin1Name(InternalRaftRequest.AUTH_USER_GET_FIELD_NUMBER, "root"));
         apply(requestWithLatin1Name(InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER, ""));
 
-        assertEquals(before, state.hash());
+        assertEquals(before, state.storage().hash());
         assertStopsWithoutApplying(
                 "whose name is not UTF-8",
                 () ->
@@ -294,26 +279,26 @@ final class MixedClusterApplyTest {
         var lowestVersion = new AtomicReference<>(Optional.<String>empty());
         ClusterVersionMonitor monitor = versionMonitor(lowestVersion::get);
         monitor.updateIfNeeded();
-        assertEquals(Optional.of("3.0.0"), state.clusterVersion());
+        assertEquals(Optional.of("3.0.0"), state.membership().clusterVersion());
 
         lowestVersion.set(Optional.of("3.5.0"));
         monitor.tick();
         lowestVersion.set(Optional.of("3.7.0"));
         monitor.updateIfNeeded();
-        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertEquals(Optional.of("3.5.0"), state.membership().clusterVersion());
     }
 
     @Test
     void returnToVersion0RestoresTheEtcdClusterVersion() {
         setClusterVersion("3.5.0");
-        changeProtocol(2);
-        assertEquals(Optional.of("3.7.0"), state.clusterVersion());
-        assertEquals(state.protocol(), StateMachine.open(store).protocol());
+        changeProtocol(3);
+        assertEquals(Optional.of("3.7.0"), state.membership().clusterVersion());
+        assertEquals(state.protocol(), StateWriter.open(store).protocol());
 
         changeProtocol(0);
-        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertEquals(Optional.of("3.5.0"), state.membership().clusterVersion());
         assertEquals(state.applied().index(), state.protocol().sinceIndex());
-        assertEquals(state.protocol(), StateMachine.open(store).protocol());
+        assertEquals(state.protocol(), StateWriter.open(store).protocol());
     }
 
     @Test
@@ -322,7 +307,7 @@ final class MixedClusterApplyTest {
         apply(new Command.Downgrade(new DowngradeInfo(true, "3.5.0")));
         versionMonitor(Optional::empty).updateIfNeeded();
 
-        assertEquals(Optional.of("3.5.0"), state.clusterVersion());
+        assertEquals(Optional.of("3.5.0"), state.membership().clusterVersion());
         assertTrue(
                 compatibility
                         .findIncompatibility(
@@ -336,23 +321,22 @@ final class MixedClusterApplyTest {
         for (Command command :
                 List.of(
                         new Command.LeaseGrant(7, 1),
-                        new Command.ClusterVersion("3.7.0", OptionalInt.of(2)),
-                        new Command.LeaseGrant(8, 1),
+                        new Command.ClusterVersion("3.7.0", OptionalInt.of(3)), new Command.LeaseGrant(8, 1),
                         new Command.ClusterVersion("3.7.0", OptionalInt.of(0)),
                         new Command.LeaseGrant(9, 1))) {
             append(EntryType.NORMAL, CommandCodec.encode(1, command, Caller.ANONYMOUS));
         }
-        StateMachine restarted = StateMachine.open(store);
+        StateWriter restarted = StateWriter.open(store);
         LogReplayer.replay(log, restarted, any -> true);
 
-        assertEquals(2, restarted.lease(7).orElseThrow().ttl());
-        assertEquals(1, restarted.lease(8).orElseThrow().ttl());
-        assertEquals(2, restarted.lease(9).orElseThrow().ttl());
+        assertEquals(2, restarted.leases().get(7).orElseThrow().ttl());
+        assertEquals(1, restarted.leases().get(8).orElseThrow().ttl());
+        assertEquals(2, restarted.leases().get(9).orElseThrow().ttl());
     }
 
     @Test
     void nativeEntryThatFollowsAReturnToVersion0IsSkipped() {
-        changeProtocol(2);
+        changeProtocol(3);
         changeProtocol(0);
         byte[] data = CommandCodec.encode(1, V2_WRITE, Caller.ANONYMOUS);
         append(EntryType.NORMAL, CommandCodec.withRequiredProtocol(data, 1));
@@ -365,14 +349,28 @@ final class MixedClusterApplyTest {
     @Test
     void entryOfAnExternalUserIsAppliedOnlyAtVersion3() {
         var caller = new Caller("ldap:alice", 1, List.of("app"));
-        for (int version : new int[] {2, 3, 0}) {
+        for (int version : new int[] {3, 0}) {
             changeProtocol(version);
             var grant = new Command.LeaseGrant(100 + version, 60);
             append(EntryType.NORMAL, CommandCodec.encode(1, grant, caller));
             LogReplayer.replay(log, state, any -> true);
 
-            assertEquals(version == 3, state.lease(grant.id()).isPresent());
+            assertEquals(version == 3, state.leases().get(grant.request().getID()).isPresent());
         }
+    }
+
+    @Test
+    void logThatPassedThroughVersion2IsAppliedAtVersion3() {
+        apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
+        assertEquals(3, state.protocol().version());
+    }
+
+    @Test
+    void stateWithoutAProtocolVersionIsRejected() {
+        var other = StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+        other.apply(memberAdd(0xa, false), state.applied());
+        var exception = assertThrows(StorageException.IncompatibleFormatException.class, () -> Bootstrap.recover(log, other));
+        assertTrue(exception.getMessage().contains("no longer supports"), exception.getMessage());
     }
 
     @Test
@@ -420,8 +418,7 @@ final class MixedClusterApplyTest {
     }
 
     private static Command grantPermissionCommand(int type, String key, String end) {
-        return new AuthCommand.RoleGrantPermission(
-                "r", Optional.of(new Permission(type, bytes(key), bytes(end))));
+        return new AuthCommand.RoleGrantPermission("r", new Permission(type, bytes(key), bytes(end)));
     }
 
     private static InternalRaftRequest.Builder requestWithLatin1Name(int field, String caller) {

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +11,7 @@ import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.backend.xodus.XodusStorageProvider;
 import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
@@ -20,16 +19,6 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.spi.storage.StorageProvider;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +27,14 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the runbook for the NOSPACE alarm: delete, compact, defragment and disarm. */
 @Timeout(120)
@@ -100,7 +97,7 @@ class NoSpaceRecoveryIT {
         int accepted = 0;
         // Auth changes are exempt from the quota, so only the put below raises the alarm for them.
         while (state().alarms().isEmpty()
-                && (limit == Limit.MEMORY || state().quotaBytes() < QUOTA_BYTES)) {
+                && (limit == Limit.MEMORY || state().storage().quotaBytes() < QUOTA_BYTES)) {
             accepted += proposeBatch(count, count + BATCH_SIZE, index -> create(data, index));
             count += BATCH_SIZE;
         }
@@ -134,7 +131,7 @@ class NoSpaceRecoveryIT {
     void runbookRecoversMemberWhoseLimitWasLowered(Backend backend) throws IOException {
         start(backend, TestMember.CONFIG);
         assertEquals(2000, proposeAll(2000, index -> create(Data.V3_KEYS, index)));
-        config = withHeap(2 * state().memoryBytes());
+        config = withHeap(2 * state().storage().memoryBytes());
         restart();
         assertEquals(EtcdError.NO_SPACE, errorOf(member.put("k", "v")));
 
@@ -183,11 +180,11 @@ class NoSpaceRecoveryIT {
 
     private List<Command> deletions(Data data) {
         return switch (data) {
-            case V3_KEYS -> List.of(new Command.DeleteRange(bytes("0"), bytes("z"), false));
+            case V3_KEYS -> List.of(new Command.DeleteRange(bytes("0"), bytes("z")));
             case V2_KEYS ->
                     List.of(new Command.V2Write(new V2Command.Delete("/1/d", true, true, 1)));
             case LEASED_KEYS, LEASES ->
-                    state().leases().stream()
+                    state().leases().all().stream()
                             .<Command>map(lease -> new Command.LeaseRevoke(lease.id()))
                             .toList();
             case USERS_AND_ROLES ->
@@ -205,7 +202,7 @@ class NoSpaceRecoveryIT {
     }
 
     private static Command put(String key, long lease) {
-        return new Command.Put(bytes(key), new byte[0], lease, false, false, false);
+        return new Command.Put(bytes(key), new byte[0], lease);
     }
 
     private int proposeAll(int count, IntFunction<Command> commands) {
@@ -247,7 +244,7 @@ class NoSpaceRecoveryIT {
         return TestMember.CONFIG.with(MemoryBudget.ofHeap(bytes));
     }
 
-    private StateMachine state() {
+    private StateReader state() {
         return member.node.state();
     }
 

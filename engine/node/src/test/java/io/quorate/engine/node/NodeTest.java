@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.text;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -17,15 +16,13 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests a single member on simulated storage. */
 class NodeTest {
@@ -122,8 +119,8 @@ class NodeTest {
         }
         long revision = await(member.put("k", "last")).revision();
         await(member.node.propose(new Command.Compact(revision, true)));
-        assertTrue(member.node.state().whenCompacted(revision).isDone());
-        assertEquals(revision, member.node.state().compactRevision());
+        assertTrue(member.node.state().kv().whenCompacted(revision).isDone());
+        assertEquals(revision, member.node.state().kv().compactRevision());
         assertEquals("last", text(member.get("k").value()));
     }
 
@@ -355,8 +352,8 @@ class NodeTest {
                         new Command.Txn(
                                 List.of(),
                                 List.of(
-                                        new Command.PutOp(TestMember.putCommand("a", "")),
-                                        new Command.PutOp(TestMember.putCommand("b", ""))),
+                                        TestMember.putCommand("a", ""),
+                                        TestMember.putCommand("b", "")),
                                 List.of())));
         long index = member.node.appliedIndex();
         for (String line :

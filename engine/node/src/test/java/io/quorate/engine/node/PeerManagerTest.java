@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
-
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.codec.RaftMessageCodec;
@@ -18,7 +17,7 @@ import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
@@ -27,12 +26,6 @@ import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -45,6 +38,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class PeerManagerTest {
@@ -56,22 +53,10 @@ final class PeerManagerTest {
         Peer connectingPeer = new Peer(2, List.of("http://member:2"));
         CompletableFuture<Optional<RejectionReason>> admissionResult = new CompletableFuture<>();
         RecordingTransport transport = new RecordingTransport();
-        try (StateMachine state =
-                StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
+        try (StateWriter state =
+                StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
             PeerManager peerManager =
-                    new PeerManager(
-                            new LogIdentity(7, 1),
-                            List.of("http://member:1"),
-                            state,
-                            event -> {},
-                            () -> {},
-                            failure -> {},
-                            new ProtocolNegotiator(1, 2, 10, state),
-                            identityGate(state, false),
-                            new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
-                            new NodeMetrics(new MetricRegistry()).snapshots,
-                            () -> 0,
-                            (clusterId, self, handler) -> {
+                    new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
                                 Thread connectingThread =
                                         Thread.ofPlatform()
                                                 .start(() -> {
@@ -100,23 +85,11 @@ final class PeerManagerTest {
     void invalidMessagesDoNotReachRaft() throws Exception {
         List<RaftEvent> events = new ArrayList<>();
         List<PeerHandler> handlers = new ArrayList<>();
-        try (StateMachine state =
-                        StateMachine.open(
+        try (StateWriter state =
+                        StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        new PeerManager(
-                                new LogIdentity(7, 1),
-                                List.of("http://member:1"),
-                                state,
-                                events::add,
-                                () -> {},
-                                failure -> {},
-                                new ProtocolNegotiator(1, 2, 10, state),
-                                identityGate(state, false),
-                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
-                                new NodeMetrics(new MetricRegistry()).snapshots,
-                                () -> 0,
-                                (clusterId, self, handler) -> {
+                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, events::add, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
@@ -152,23 +125,11 @@ final class PeerManagerTest {
     void strangerCanReportTheRemovalOfAnEmptyMemberOnly(boolean restored) {
         List<PeerHandler> handlers = new ArrayList<>();
         var removed = new AtomicBoolean();
-        try (StateMachine state =
-                        StateMachine.open(
+        try (StateWriter state =
+                        StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        new PeerManager(
-                                new LogIdentity(7, 1),
-                                List.of("http://member:1"),
-                                state,
-                                event -> {},
-                                () -> removed.set(true),
-                                failure -> {},
-                                new ProtocolNegotiator(1, 2, 10, state),
-                                identityGate(state, restored),
-                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
-                                new NodeMetrics(new MetricRegistry()).snapshots,
-                                () -> 0,
-                                (clusterId, self, handler) -> {
+                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> removed.set(true), failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, restored), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
@@ -182,23 +143,11 @@ final class PeerManagerTest {
         List<PeerHandler> handlers = new ArrayList<>();
         RecordingTransport transport = new RecordingTransport();
         List<String> urls = List.of("http://member:2");
-        try (StateMachine state =
-                        StateMachine.open(
+        try (StateWriter state =
+                        StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager peerManager =
-                        new PeerManager(
-                                new LogIdentity(7, 1),
-                                List.of("http://member:1"),
-                                state,
-                                event -> {},
-                                () -> {},
-                                failure -> {},
-                                new ProtocolNegotiator(1, 2, 10, state),
-                                identityGate(state, false),
-                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
-                                new NodeMetrics(new MetricRegistry()).snapshots,
-                                () -> 0,
-                                (clusterId, self, handler) -> {
+                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
                                     handlers.add(handler);
                                     return transport;
                                 })) {
@@ -217,7 +166,7 @@ final class PeerManagerTest {
     }
 
     /** Returns the gate of member 1 on a new data directory. */
-    private static IdentityGate identityGate(StateMachine state, boolean restored) {
+    private static IdentityGate identityGate(StateWriter state, boolean restored) {
         try (RaftLog log = TestCluster.openLog(new MemoryStorageProvider(), null)) {
             log.initialize(new LogIdentity(7, 1));
             if (restored) log.append(List.of(), new HardState(1, 0, 0)).join();

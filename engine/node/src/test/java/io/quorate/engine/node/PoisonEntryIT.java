@@ -3,12 +3,12 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.proto.PutRequest;
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.codec.CommandCodec;
@@ -21,7 +21,7 @@ import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.membership.MemberJson;
@@ -29,6 +29,7 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
@@ -36,14 +37,6 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,6 +45,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that invalid entries are kept out of the log, and do not stop a member whose log already
@@ -157,7 +156,7 @@ final class PoisonEntryIT {
     @Test
     void malformedCommittedEntriesAreNoOps() {
         List<Entry> entries = new ArrayList<>(malformedEntries());
-        entries.add(entry(txn(new Command.PutOp(putCommand("partial")), new Command.EmptyOp())));
+        entries.add(entry(txn(putCommand("partial"), new Command.EmptyOp())));
         entries.add(entry(new Command.ClusterVersion("three")));
         entries.add(entry(new Command.Downgrade(new DowngradeInfo(true, "3.x"))));
         entries.add(entry(new Command.V2Write(new V2Command.Expire(Long.MAX_VALUE))));
@@ -165,19 +164,19 @@ final class PoisonEntryIT {
 
         try (RaftLog log = TestCluster.openLog(FILE_STORAGE, directory);
                 StateStore store = TestCluster.openState(FILE_STORAGE, directory);
-                StateMachine state = StateMachine.open(store)) {
-            var before = state.hash();
+                StateWriter state = StateWriter.open(store)) {
+            var before = state.storage().hash();
             assertEquals(1, LogReplayer.membersAfterReplay(log, state).size());
             LogReplayer.replay(log, state, command -> true);
             assertEquals(log.lastIndex(), state.applied().index());
-            assertEquals(before, state.hash());
+            assertEquals(before, state.storage().hash());
         }
         appendCommitted(entries);
         try (var cluster = startCluster()) {
             TestCluster.Replica member = cluster.leader();
             await(member.put("after", "v"));
             assertNull(member.get("partial"));
-            assertEquals(1, member.node.state().members().size());
+            assertEquals(1, member.node.state().membership().members().size());
         }
     }
 
@@ -199,9 +198,9 @@ final class PoisonEntryIT {
 
         try (var cluster = startCluster()) {
             Node node = cluster.leader().node;
-            assertEquals(urls, node.state().members().getFirst().peerUrls());
+            assertEquals(urls, node.state().membership().members().getFirst().peerUrls());
             await(node.reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
-            assertEquals(List.of("http://nine:2"), node.state().members().getFirst().peerUrls());
+            assertEquals(List.of("http://nine:2"), node.state().membership().members().getFirst().peerUrls());
             await(node.reconfigure(new Command.MemberRemove(9)));
         }
     }
@@ -213,7 +212,7 @@ final class PoisonEntryIT {
         try (var cluster = unstartedCluster()) {
             TestCluster.Replica member = cluster.startForced("a", FILE_STORAGE, directory);
             await(member.put("after", "v"));
-            assertEquals(1, member.node.state().members().size());
+            assertEquals(1, member.node.state().membership().members().size());
         }
     }
 
@@ -227,7 +226,7 @@ final class PoisonEntryIT {
             for (String name : List.of("a", "b")) {
                 try (StateStore store =
                                 TestCluster.openState(FILE_STORAGE, directory.resolve(name));
-                        StateMachine state = StateMachine.open(store)) {
+                        StateWriter state = StateWriter.open(store)) {
                     state.apply(new Command.MemberUpdate(id, List.of()), state.applied());
                     await(state.commit(StateStore.Durability.SYNC));
                 }
@@ -263,10 +262,10 @@ final class PoisonEntryIT {
     void replayOfSmallEntriesThatRewriteALargeValueCommitsBoundedBatches(boolean offline) {
         byte[] key = bytes("large");
         List<Entry> entries = new ArrayList<>();
-        entries.add(entry(new Command.Put(key, new byte[1 << 20], 0, false, false, false)));
+        entries.add(entry(new Command.Put(key, new byte[1 << 20], 0)));
         entries.addAll(
                 Collections.nCopies(
-                        70, entry(new Command.Put(key, new byte[0], 0, false, true, false))));
+                        70, entry(new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setIgnoreValue(true).build()))));
         appendCommitted(entries);
         var largestBatchBytes = new AtomicLong();
         StateStore store =
@@ -277,7 +276,7 @@ final class PoisonEntryIT {
         if (offline) {
             try (log;
                     store;
-                    StateMachine state = StateMachine.open(store)) {
+                    StateWriter state = StateWriter.open(store)) {
                 LogReplayer.replay(log, state, command -> true);
                 assertEquals(72, state.revision());
             }
@@ -405,8 +404,8 @@ final class PoisonEntryIT {
     }
 
     private static Command.Txn nestedTxn(int depth) {
-        Command.Txn txn = txn(new Command.PutOp(putCommand("nested")));
-        for (int level = 1; level < depth; level++) txn = txn(new Command.TxnOp(txn));
+        Command.Txn txn = txn(putCommand("nested"));
+        for (int level = 1; level < depth; level++) txn = txn(txn);
         return txn;
     }
 }

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -25,12 +24,6 @@ import io.quorate.spi.storage.ForwardingRaftLog;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +31,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests members that lag so far behind that they need a snapshot. */
 @Timeout(120)
@@ -172,7 +169,7 @@ final class SnapshotIT {
                 }
             }
             // The persistent backends have the same data after a restart.
-            long hash = cluster.replicas.get("a").node.state().hashKv(0).hash();
+            long hash = cluster.replicas.get("a").node.state().kv().hashKv(0).hash();
             for (int i = 1; i < 3; i++) {
                 String name = String.valueOf((char) ('a' + i));
                 cluster.replicas.get(name).close();
@@ -181,7 +178,7 @@ final class SnapshotIT {
                         cluster.start(name, plugin, directory.resolve(plugin.name()));
                 await(restartedReplica.node.ready());
                 assertTrue(cluster.hashesMatch());
-                assertEquals(hash, restartedReplica.node.state().hashKv(0).hash());
+                assertEquals(hash, restartedReplica.node.state().kv().hashKv(0).hash());
                 assertEquals(3, restartedReplica.node.leaseIds().size());
             }
         }
@@ -485,10 +482,10 @@ final class SnapshotIT {
             await(leader.node.propose(new Command.LeaseGrant(78, 1000)));
             await(
                     leader.node.propose(
-                            new Command.Put(bytes("short"), bytes("x"), 77, false, false, false)));
+                            new Command.Put(bytes("short"), bytes("x"), 77)));
             await(
                     leader.node.propose(
-                            new Command.Put(bytes("long"), bytes("x"), 78, false, false, false)));
+                            new Command.Put(bytes("long"), bytes("x"), 78)));
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key299"));

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -16,14 +15,11 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Permission;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests the alarm that keeps the replicated state within its share of the memory. */
 class StateMemoryAlarmTest {
@@ -39,11 +35,11 @@ class StateMemoryAlarmTest {
 
     @Test
     void fullStateStopsGrowthUntilKeysAreDeletedAndCompacted() {
-        for (int batch = 0; member.node.state().memoryBytes() <= memory.stateBytes(); batch++) {
+        for (int batch = 0; member.node.state().storage().memoryBytes() <= memory.stateBytes(); batch++) {
             List<Command.Op> puts = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 String key = batch + "/" + i + "x".repeat(500);
-                puts.add(new Command.PutOp(TestMember.putCommand(key, "")));
+                puts.add(TestMember.putCommand(key, ""));
             }
             await(member.node.propose(new Command.Txn(List.of(), puts, List.of())));
         }
@@ -63,9 +59,9 @@ class StateMemoryAlarmTest {
         String capacity = "quorate_memory_capacity_bytes{share=\"state\"} ";
         assertTrue(member.metricsText().contains(capacity), member::metricsText);
 
-        await(member.node.propose(new Command.DeleteRange(bytes("\0"), bytes("\0"), false)));
+        await(member.node.propose(new Command.DeleteRange(bytes("\0"), bytes("\0"))));
         await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
-        assertTrue(member.node.state().memoryBytes() < memory.stateBytes() / 100);
+        assertTrue(member.node.state().storage().memoryBytes() < memory.stateBytes() / 100);
         await(member.node.propose(new Command.ClearAlarm(alarm)));
         await(member.put("k", "v"));
         assertEquals(List.of(), member.node.state().alarms());
@@ -123,8 +119,7 @@ class StateMemoryAlarmTest {
                 await(large.node.propose(new AuthCommand.RoleAdd("role" + i)));
                 await(
                         large.node.propose(
-                                new AuthCommand.RoleGrantPermission(
-                                        "role" + i, Optional.of(permission))));
+                                new AuthCommand.RoleGrantPermission("role" + i, permission)));
             }
             Command add = new AuthCommand.RoleAdd("extra");
             assertEquals(EtcdError.NO_SPACE, errorOf(large.node.propose(add)));

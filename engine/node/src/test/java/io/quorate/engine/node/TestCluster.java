@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterSettings;
@@ -17,10 +18,10 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -277,7 +278,7 @@ public final class TestCluster implements AutoCloseable {
     /** Starts a member that was added at run time. */
     Replica join(Member addedMember, String name, StorageProvider storage, Path directory) {
         ExistingCluster existingCluster =
-                new ExistingCluster(leader().node.clusterId(), leader().node.state().members());
+                new ExistingCluster(leader().node.clusterId(), leader().node.state().membership().members());
         return start(
                 name,
                 addedMember.peerUrls(),
@@ -323,7 +324,7 @@ public final class TestCluster implements AutoCloseable {
                         .filter(r -> r.node.term() == candidate.node.term())
                         .count();
         long voterCount =
-                candidate.node.state().members().stream().filter(m -> !m.learner()).count();
+                candidate.node.state().membership().members().stream().filter(m -> !m.learner()).count();
         return candidate.node.leader() == candidate.id() && followerCount > voterCount / 2;
     }
 
@@ -351,7 +352,7 @@ public final class TestCluster implements AutoCloseable {
         long committedIndex = leader().node.committedIndex();
         until(() ->
                 replicas.values().stream().allMatch(r -> r.node.appliedIndex() >= committedIndex));
-        return replicas.values().stream().map(r -> r.node.state().hashKv(0)).distinct().count()
+        return replicas.values().stream().map(r -> r.node.state().kv().hashKv(0)).distinct().count()
                 == 1;
     }
 
@@ -484,21 +485,9 @@ public final class TestCluster implements AutoCloseable {
         }
 
         private List<KeyValue> range(byte[] from, byte[] to) {
-            return node.state()
+            return node.state().kv()
                     .range(
-                            new RangeQuery(
-                                    from,
-                                    to,
-                                    0,
-                                    0,
-                                    RangeQuery.Order.NONE,
-                                    RangeQuery.SortTarget.KEY,
-                                    false,
-                                    false,
-                                    0,
-                                    0,
-                                    0,
-                                    0))
+                            new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(from)).setRangeEnd(ZeroCopyBytes.of(to)).build()))
                     .kvs();
         }
 

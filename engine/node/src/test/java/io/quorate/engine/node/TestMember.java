@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterSettings;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -13,9 +14,9 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -143,7 +144,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     public static Command.Put putCommand(String key, String value) {
-        return new Command.Put(bytes(key), bytes(value), 0, false, false, false);
+        return new Command.Put(bytes(key), bytes(value), 0);
     }
 
     /** Returns the key-value pair from a linearizable read, or null if the key does not exist. */
@@ -163,21 +164,9 @@ public final class TestMember implements AutoCloseable {
     }
 
     private RangeResult range(byte[] key, byte[] rangeEnd) {
-        return node.state()
+        return node.state().kv()
                 .range(
-                        new RangeQuery(
-                                key,
-                                rangeEnd,
-                                0,
-                                0,
-                                RangeQuery.Order.NONE,
-                                RangeQuery.SortTarget.KEY,
-                                false,
-                                false,
-                                0,
-                                0,
-                                0,
-                                0));
+                        new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build()));
     }
 
     String metricsText() {

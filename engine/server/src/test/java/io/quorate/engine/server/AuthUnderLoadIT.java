@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -41,17 +40,11 @@ import io.quorate.engine.server.config.ServerConfig.Http;
 import io.quorate.engine.server.config.ServerConfig.Limits;
 import io.quorate.engine.server.config.ServerConfig.Raft;
 import io.quorate.engine.server.config.ServerConfig.Storage;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,6 +64,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Toggles auth, changes users and roles, and restarts members while clients write thousands of
@@ -508,14 +505,14 @@ class AuthUnderLoadIT {
         awaitCondition(() -> {
             Set<String> states = ConcurrentHashMap.newKeySet();
             for (EtcdServer server : servers.values()) {
-                StateMachine state = server.node().state();
+                StateReader state = server.node().state();
                 states.add(
                         "applied %d, revision %d, hash %08x, keys %08x, auth %b %d %s"
                                 .formatted(
                                         state.applied().index(),
                                         state.revision(),
-                                        state.hash().hash(),
-                                        state.hashKv(0).hash(),
+                                        state.storage().hash().hash(),
+                                        state.kv().hashKv(0).hash(),
                                         state.auth().enabled(),
                                         state.auth().revision(),
                                         authRecords(state)));
@@ -524,10 +521,10 @@ class AuthUnderLoadIT {
         });
     }
 
-    private static String authRecords(StateMachine state) {
+    private static String authRecords(StateReader state) {
         StringBuilder records = new StringBuilder();
         HexFormat hex = HexFormat.of();
-        try (ReadView view = state.view()) {
+        try (ReadView view = state.storage().view()) {
             for (Keyspace keyspace :
                     List.of(Keyspaces.AUTH, Keyspaces.AUTH_USERS, Keyspaces.AUTH_ROLES)) {
                 try (Cursor cursor = view.cursor(keyspace, null, null, false)) {

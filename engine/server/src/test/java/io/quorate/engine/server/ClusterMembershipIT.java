@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -30,10 +29,6 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.engine.server.config.ServerConfig.Cluster;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +36,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests adding, promoting, updating and removing members of a running cluster. */
 @Tag("ci")
@@ -169,7 +166,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
             assertTrue(members.stream().noneMatch(m -> m.getIsLearner() || m.getID() == removedId));
         }
         await(() ->
-                servers.stream().map(s -> s.node().state().hashKv(0).hash()).distinct().count()
+                servers.stream().map(s -> s.node().state().kv().hashKv(0).hash()).distinct().count()
                         == 1);
     }
 

@@ -8,40 +8,39 @@ import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.membership.Membership;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.mvcc.CompactionHashPolicy;
 import io.quorate.engine.state.mvcc.InlineBudget;
+import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
-
 import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
  * Routes each command to the component that applies it, and performs the side effects that span
- * components. The {@link StateMachine} authorizes the command first, and publishes its changes
+ * components. The writer authorizes the command first, and publishes its changes
  * afterwards. Apply thread only.
  */
 final class CommandApplier {
-    private final StateMachine state;
+    private final AppliedState state;
+    private final MembershipReader cluster;
     private final PersistentV2Store v2Store;
-    private final CompactionHashPolicy hashPolicy;
 
-    CommandApplier(StateMachine state, PersistentV2Store v2Store, CompactionHashPolicy hashPolicy) {
+    CommandApplier(AppliedState state, MembershipReader cluster) {
         this.state = state;
-        this.v2Store = v2Store;
-        this.hashPolicy = hashPolicy;
+        this.cluster = cluster;
+        this.v2Store = state.v2Store;
     }
 
     /**
-     * Applies a command that has passed {@link StateMachine#checkAllowed}.
+     * Applies a command that no alarm blocks and that its caller is permitted to run.
      *
      * @throws EtcdException if the command is rejected
      */
     Result apply(Command command, LogPosition position, InlineBudget budget) {
-        StateComponents components = state.components();
+        StateComponents components = state.components;
         WriteTxn writer = components.writer();
         Membership membership = components.membership();
         AlarmStore alarms = components.alarms();
@@ -55,7 +54,7 @@ final class CommandApplier {
             case Command.LeaseRevoke revoke -> writer.apply(revoke);
             case Command.LeaseCheckpoint checkpoint -> writer.apply(checkpoint);
             case Command.MemberAdd add -> {
-                membership.apply(add, state.maxLearners(), batch);
+                membership.apply(add, cluster.maxLearners(), batch);
                 yield recordClusterChange(1);
             }
             case Command.MemberRemove remove -> {
@@ -75,12 +74,12 @@ final class CommandApplier {
                 yield recordClusterChange(1);
             }
             case Command.ClusterVersion version -> {
-                EtcdReleaseLine release = state.etcdReleaseLine();
+                EtcdReleaseLine release = cluster.etcdReleaseLine();
                 membership.apply(version, batch);
                 version.protocolVersion()
                         .ifPresent(to ->
                                 state.setProtocol(
-                                        state.protocol()
+                                        state.protocol
                                                 .withVersion(to, position.index(), release)));
                 yield recordClusterChange(1);
             }
@@ -97,23 +96,22 @@ final class CommandApplier {
     }
 
     private Result applyAuth(AuthCommand command, LogPosition position) {
-        WriteTxn writer = state.components().writer();
-        boolean wasEnabled = state.auth().enabled();
+        WriteTxn writer = state.components.writer();
+        boolean wasEnabled = state.components.auth().state().enabled();
         if (command instanceof AuthCommand.Enable && !wasEnabled && hasV2Accounts()) {
-            state.components().auth().requireRootUser();
+            state.components.auth().requireRootUser();
             // Record the index first, so that no reader sees auth enabled together with the
             // previously recorded index.
-            state.putMeta(
-                    StateMachine.AUTH_ENABLED_AT_KEY,
-                    ByteBuffer.allocate(Long.BYTES).putLong(v2Store.store().index()).array());
+            state.components.meta().put(MetaStore.AUTH_ENABLED_AT_KEY,
+                    ByteBuffer.allocate(Long.BYTES).putLong(v2Store.store().index()).array(), writer.batch());
         }
-        return state.components()
+        return state.components
                 .auth()
                 .apply(
                         command,
                         writer.revision(),
                         position.index(),
-                        state.protocol(),
+                        state.protocol,
                         writer.batch());
     }
 
@@ -128,8 +126,8 @@ final class CommandApplier {
      * @param v2IndexCount the number of v2 indexes that the change consumes
      */
     private Result.Done recordClusterChange(int v2IndexCount) {
-        WriteBatch batch = state.components().writer().batch();
-        if (state.protocol().isEtcdCompatible() && !state.etcdReleaseLine().hasV2Store()) {
+        WriteBatch batch = state.components.writer().batch();
+        if (state.protocol.isEtcdCompatible() && !cluster.etcdReleaseLine().hasV2Store()) {
             // Snapshots of these etcd versions have no v2 index, so advancing it would make members
             // that install a snapshot diverge from the others.
             v2Store.resetIfEmpty(batch);
@@ -140,22 +138,22 @@ final class CommandApplier {
     }
 
     private Result.Alarms alarmResult(List<Alarm> changedAlarms) {
-        return new Result.Alarms(state.components().writer().revision(), changedAlarms);
+        return new Result.Alarms(state.components.writer().revision(), changedAlarms);
     }
 
     private Result compact(Command.Compact command) {
-        WriteTxn writer = state.components().writer();
+        WriteTxn writer = state.components.writer();
         long previousRevision = writer.compactRevision();
         Result.Compact result = writer.apply(command);
         boolean hash =
-                hashPolicy.shouldHash(state.sizeInUse(), state.protocol().isEtcdCompatible());
-        state.components()
+                state.hashPolicy.shouldHash(state.store.sizeInUse(), state.protocol.isEtcdCompatible());
+        state.components
                 .compactor()
-                .schedule(command.revision(), previousRevision, hash, writer.batch());
+                .schedule(command.request().getRevision(), previousRevision, hash, writer.batch());
         return result;
     }
 
     private Result.Done doneResult() {
-        return new Result.Done(state.components().writer().revision());
+        return new Result.Done(state.components.writer().revision());
     }
 }

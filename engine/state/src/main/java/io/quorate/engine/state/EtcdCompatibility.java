@@ -12,7 +12,6 @@ import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.Permission;
-
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -35,10 +34,10 @@ public final class EtcdCompatibility {
     /** Peer URLs that etcd and this server interpret identically. */
     private static final Pattern COMPATIBLE_PEER_URL = Pattern.compile("https?://[\\w.:%\\[\\]-]+");
 
-    private final StateMachine state;
+    private final StateReader state;
 
     /** Creates an instance for a state machine. The instance is stateless. */
-    public EtcdCompatibility(StateMachine state) {
+    public EtcdCompatibility(StateReader state) {
         this.state = state;
     }
 
@@ -56,8 +55,8 @@ public final class EtcdCompatibility {
         if (unsupported.isPresent()) throw new UnsupportedEntryException(unsupported.get());
         long minTtl = state.protocol().etcdSettings().minLeaseTtl();
         return switch (command) {
-            case Command.LeaseGrant(long id, long ttl) when ttl < minTtl ->
-                    new Command.LeaseGrant(id, minTtl);
+            case Command.LeaseGrant(var grant) when grant.getTTL() < minTtl ->
+                    new Command.LeaseGrant(grant.getID(), minTtl);
             case Command.Txn txn when hasProposerOnlyReads(txn) ->
                     hasWaiter && canRead(txn, caller) ? txn : withoutReads(txn);
             default -> command;
@@ -85,9 +84,9 @@ public final class EtcdCompatibility {
      * may be. Thread-safe.
      */
     public Optional<String> findIncompatibility(Command command, Caller caller) {
-        boolean isV35 = state.etcdReleaseLine() == EtcdReleaseLine.V3_5;
+        boolean isV35 = state.membership().etcdReleaseLine() == EtcdReleaseLine.V3_5;
         return switch (command) {
-            case Command.V2Write change when !isV35 || state.downgrade().enabled() ->
+            case Command.V2Write change when !isV35 || state.membership().downgrade().enabled() ->
                     Optional.of(
                             "a v2 API write, which only etcd 3.5 applies; complete the migration"
                                     + " first");
@@ -144,7 +143,7 @@ public final class EtcdCompatibility {
     }
 
     private boolean hasProposerOnlyReads(Command.Txn txn) {
-        return state.etcdReleaseLine().readsOnProposerOnly()
+        return state.membership().etcdReleaseLine().readsOnProposerOnly()
                 && (hasReadOp(txn.success()) || hasReadOp(txn.failure()));
     }
 
@@ -165,7 +164,7 @@ public final class EtcdCompatibility {
         var readOnlyTxn =
                 new Command.Txn(txn.compares(), readOps(txn.success()), readOps(txn.failure()));
         state.requirePermission(caller, readOnlyTxn);
-        state.checkRevisions(readOnlyTxn);
+        state.kv().checkRevisions(readOnlyTxn);
     }
 
     private static Command.Txn withoutReads(Command.Txn txn) {
@@ -187,7 +186,7 @@ public final class EtcdCompatibility {
     private boolean isAmbiguousGrant(AuthCommand.RoleGrantPermission grant, Caller caller) {
         AuthState auth = state.auth();
         List<Permission> permissions =
-                auth.role(grant.role()).map(Role::permissions).orElse(List.of());
+                auth.role(grant.request().getName()).map(Role::permissions).orElse(List.of());
         if (permissions.size() <= MAX_STABLE_SORT_SIZE
                 || grant.permission().isEmpty()
                 || !auth.isUnrestricted(caller)) {

@@ -1,21 +1,21 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeCursor;
 import io.quorate.engine.state.mvcc.RangeScan;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a large range in chunks, for etcd's RangeStream RPC. All chunks are read at the requested
@@ -31,7 +31,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static final long MAX_CHUNK_BYTES = 64 << 20;
     private static final long SORT_BUFFER_BYTES = 64 << 10;
 
-    private final StateMachine stateMachine;
+    private final KvReader kv;
     private final RangeQuery query;
     private final long targetBytes;
 
@@ -46,8 +46,14 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private long chunkLimit;
     private boolean done;
 
-    RangeStream(StateMachine stateMachine, RangeQuery query, long targetBytes) {
-        this.stateMachine = stateMachine;
+    /**
+     * Starts a chunked read. The query must have passed {@link RequestValidator#checkRangeStream}.
+     *
+     * @param targetBytes the approximate size of a chunk, at least 1; normally {@code
+     *     --max-request-bytes}
+     */
+    public RangeStream(KvReader kv, RangeQuery query, long targetBytes) {
+        this.kv = kv;
         this.query = query;
         this.targetBytes = targetBytes;
         nextKey = query.key();
@@ -72,11 +78,11 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
         if (query.countOnly()) return lastChunk(null, false);
         while (true) {
             RangeQuery chunkQuery = query(nextKey, Math.min(chunkLimit, remainingLimit), false);
-            RangeResult result = stateMachine.range(chunkQuery, 0, StateMachine.NEVER_CANCELED);
+            RangeResult result = kv.range(chunkQuery, 0, KvReader.NEVER_CANCELED);
             if (headerRevision == 0) setRevision(result.revision());
             DeferredRange range = Objects.requireNonNull(result.deferred()).withOffset(offset);
             try (PinnedReader reader =
-                    stateMachine.openReader(range.revision(), StateMachine.NEVER_CANCELED)) {
+                    kv.openReader(range.revision(), KvReader.NEVER_CANCELED)) {
                 RangeScan scan = RangeScan.of(reader, range);
                 RangeCursor cursor = new RangeCursor(scan, SORT_BUFFER_BYTES);
                 long bytes = cursor.encodedBytes();
@@ -108,7 +114,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     }
 
     private Chunk lastChunk(@Nullable DeferredRange range, boolean more) {
-        RangeResult total = stateMachine.range(query(query.key(), 0, true));
+        RangeResult total = kv.range(query(query.key(), 0, true));
         if (headerRevision == 0) setRevision(total.revision());
         done = true;
         return new Chunk(
@@ -116,19 +122,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     }
 
     private RangeQuery query(byte[] key, long limit, boolean countOnly) {
-        return new RangeQuery(
-                key,
-                query.rangeEnd(),
-                limit,
-                readRevision,
-                query.order(),
-                query.sortTarget(),
-                query.keysOnly(),
-                countOnly,
-                0,
-                0,
-                0,
-                0);
+        return query.with(chunk -> chunk.setKey(ZeroCopyBytes.of(key)).setLimit(limit).setRevision(readRevision).setCountOnly(countOnly));
     }
 
     /**

@@ -3,10 +3,10 @@ package io.quorate.engine.state;
 import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
-
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +25,7 @@ final class StoreHasher {
                     "storageVersion",
                     "confState",
                     ClusterProtocol.META_KEY,
-                    StateMachine.AUTH_ENABLED_AT_KEY);
+                    MetaStore.AUTH_ENABLED_AT_KEY);
     private static final List<Keyspace> KEYSPACES_BY_NAME =
             Keyspaces.ALL.stream().sorted(Comparator.comparing(Keyspace::name)).toList();
 

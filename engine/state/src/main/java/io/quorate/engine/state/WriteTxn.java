@@ -2,6 +2,8 @@ package io.quorate.engine.state;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.index.IndexEntry;
@@ -14,6 +16,7 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.Compactor;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
 import io.quorate.engine.state.mvcc.InlineBudget;
@@ -30,13 +33,11 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The single writer of the MVCC store. It applies each command's changes to the key index, and adds
@@ -50,9 +51,9 @@ import java.util.Objects;
 final class WriteTxn {
     private static final RangeResult NOT_REQUESTED = new RangeResult(0, List.of(), false, 0);
     private static final Result.OpResult NESTED_SUCCESS =
-            new Result.TxnOpResult(new Result.Txn(0, true, List.of()));
+            new Result.Txn(0, true, List.of());
     private static final Result.OpResult NESTED_FAILURE =
-            new Result.TxnOpResult(new Result.Txn(0, false, List.of()));
+            new Result.Txn(0, false, List.of());
 
     /** The heap size of a change without its record: batch operation, cache slot, watch event. */
     private static final int CHANGE_OVERHEAD_BYTES = 256;
@@ -171,14 +172,14 @@ final class WriteTxn {
 
     /** Advances the compact revision. {@link Compactor} deletes the records later. */
     Result.Compact apply(Command.Compact compact) {
-        if (compact.revision() <= compactRevision) throw EtcdError.COMPACTED.exception();
-        if (compact.revision() > revision) throw EtcdError.FUTURE_REVISION.exception();
-        compactRevision = compact.revision();
+        if (compact.request().getRevision() <= compactRevision) throw EtcdError.COMPACTED.exception();
+        if (compact.request().getRevision() > revision) throw EtcdError.FUTURE_REVISION.exception();
+        compactRevision = compact.request().getRevision();
         return new Result.Compact(revision);
     }
 
     Result.LeaseGrant apply(Command.LeaseGrant grant) {
-        Lease lease = leases.grant(grant, batch);
+        Lease lease = leases.grant(grant.request(), batch);
         return new Result.LeaseGrant(revision, lease.id(), lease.ttl());
     }
 
@@ -187,19 +188,20 @@ final class WriteTxn {
      * members assign the same sub revisions.
      */
     Result.Done apply(Command.LeaseRevoke revoke) {
-        if (!leases.exists(revoke.id())) throw EtcdError.LEASE_NOT_FOUND.exception();
-        for (byte[] key : leases.keys(revoke.id())) {
+        long id = revoke.request().getID();
+ if (!leases.exists(id)) throw EtcdError.LEASE_NOT_FOUND.exception();
+        for (byte[] key : leases.keys(id)) {
             delete(Objects.requireNonNull(KeyIndex.get(index.root(), key)));
         }
         // Only records may be spilled, so the lease is deleted afterwards.
         finishSpilling();
-        leases.revoke(revoke.id(), batch);
+        leases.revoke(id, batch);
         endCommand();
         return new Result.Done(revision);
     }
 
     Result.Done apply(Command.LeaseCheckpoint checkpoint) {
-        leases.checkpoint(checkpoint, batch);
+        leases.checkpoint(checkpoint.request(), batch);
         return new Result.Done(revision);
     }
 
@@ -265,7 +267,7 @@ final class WriteTxn {
 
     private RecordReader newRecordReader() {
         // Only this thread advances the compact revision, so its own reads are never invalidated.
-        return new RecordReader(store, () -> compactRevision, StateMachine.NEVER_CANCELED);
+        return new RecordReader(store, () -> compactRevision, () -> false);
     }
 
     /** Returns a read transaction that sees the current command's own writes. */
@@ -289,11 +291,11 @@ final class WriteTxn {
                     switch (op) {
                         case Command.RangeOp(RangeQuery query) ->
                                 new Result.RangeOpResult(newReadTxn(records).range(query, budget));
-                        case Command.PutOp(Command.Put put) ->
-                                new Result.PutOpResult(put(put, records, budget));
-                        case Command.DeleteRangeOp(Command.DeleteRange delete) ->
-                                new Result.DeleteRangeOpResult(delete(delete, records, budget));
-                        case Command.TxnOp(Command.Txn nested) ->
+                        case Command.Put put ->
+                                put(put, records, budget);
+                        case Command.DeleteRange delete ->
+                                delete(delete, records, budget);
+                        case Command.Txn nested ->
                                 executeNested(nested, outcomes, records, budget);
                         case Command.EmptyOp ignored -> throw TxnPlan.emptyOpException();
                     };
@@ -308,9 +310,8 @@ final class WriteTxn {
             RecordReader records,
             InlineBudget budget) {
         boolean succeeded = outcomes.next();
-        return new Result.TxnOpResult(
-                new Result.Txn(
-                        0, succeeded, execute(txn.branch(succeeded), outcomes, records, budget)));
+        return new Result.Txn(
+                        0, succeeded, execute(txn.branch(succeeded), outcomes, records, budget));
     }
 
     private static List<Result.OpResult> nestedOutcomes(TxnPlan plan) {
@@ -322,21 +323,21 @@ final class WriteTxn {
     }
 
     private Result.Put put(Command.Put put, RecordReader records, InlineBudget budget) {
-        RangeResult previous =
-                put.prevKv()
-                        ? newReadTxn(records).range(RangeQuery.single(put.key()), budget)
+        PutRequest request = put.request();
+ byte[] key = put.key();
+ RangeResult previous = request.getPrevKv() ? newReadTxn(records).range(RangeQuery.single(key), budget)
                         : NOT_REQUESTED;
         KeyValue previousKv = null;
-        if (put.ignoreValue() || put.ignoreLease()) {
+        if (request.getIgnoreValue() || request.getIgnoreLease()) {
             ReadTxn readTxn = newReadTxn(records);
-            IndexEntry previousEntry = readTxn.current(put.key());
+            IndexEntry previousEntry = readTxn.current(key);
             if (previousEntry != null) previousKv = readTxn.load(previousEntry);
         }
         // TxnPlan.checkPut has verified that the key exists if a flag needs it.
-        byte[] value = put.ignoreValue() ? requireNonNull(previousKv).value() : put.value();
-        long lease = put.ignoreLease() ? requireNonNull(previousKv).lease() : put.lease();
+        ByteString value = request.getIgnoreValue() ? ZeroCopyBytes.of(requireNonNull(previousKv).value()) : request.getValue();
+        long lease = request.getIgnoreLease() ? requireNonNull(previousKv).lease() : request.getLease();
         prepareChange();
-        index.put(put.key(), newestEntry -> newVersion(put.key(), newestEntry, value, lease));
+        index.put(key, newestEntry -> newVersion(key, newestEntry, value, lease));
         return new Result.Put(
                 newRevision(),
                 previous.kvs().isEmpty() ? null : previous.kvs().getFirst(),
@@ -344,7 +345,7 @@ final class WriteTxn {
     }
 
     private IndexEntry newVersion(
-            byte[] key, @Nullable IndexEntry newestEntry, byte[] value, long lease) {
+            byte[] key, @Nullable IndexEntry newestEntry, ByteString value, long lease) {
         IndexEntry liveEntry = newestEntry == null || newestEntry.tombstone() ? null : newestEntry;
         long mainRevision = revision + 1;
         long createRevision = liveEntry == null ? mainRevision : liveEntry.createRevision();
@@ -368,7 +369,7 @@ final class WriteTxn {
             Command.DeleteRange delete, RecordReader records, InlineBudget budget) {
         ReadTxn readTxn = newReadTxn(records);
         RangeResult previous =
-                delete.prevKv()
+                delete.request().getPrevKv()
                         ? readTxn.range(RangeQuery.range(delete.key(), delete.rangeEnd()), budget)
                         : NOT_REQUESTED;
         long count = delete(KeyRange.of(delete.key(), delete.rangeEnd()));

@@ -1,7 +1,7 @@
 /**
- * The replicated state machine. {@link StateMachine} is the entry point: it applies commands from
- * the Raft log, serves reads, and commits its changes to a {@link
- * io.quorate.spi.storage.StateStore} in batches. The subpackages implement its features, and none
+ * The replicated state machine. {@link StateWriter} applies commands from the Raft log and commits
+ * their changes to a {@link io.quorate.spi.storage.StateStore} in batches, and {@link StateReader}
+ * serves reads. The subpackages implement its features, and none
  * of them depends on this package.
  *
  * <p>Applying a command is deterministic: it uses no clock, randomness or member-specific setting.

@@ -2,12 +2,12 @@ package io.quorate.engine.state;
 
 import static io.quorate.engine.state.Requests.EMPTY;
 import static io.quorate.engine.state.Requests.bytes;
-import static io.quorate.engine.state.Requests.op;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.watch.WatchClient;
 import io.quorate.engine.state.watch.WatchMessage;
@@ -15,17 +15,15 @@ import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Tests commands whose changes do not fit in one batch of the store. */
 class LargeCommandTest {
@@ -42,10 +40,10 @@ class LargeCommandTest {
     static Stream<Command> commands() {
         List<Command.Op> puts =
                 IntStream.range(0, KEY_COUNT)
-                        .mapToObj(i -> op(new Command.Put(key(i), EMPTY, 0, false, true, false)))
+                        .<Command.Op>mapToObj(i -> new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(key(i))).setIgnoreValue(true).build()))
                         .toList();
         List<Command.Op> deletes =
-                List.of(op(Requests.delete("k", "k07")), op(Requests.delete("k", "l")));
+                List.of(Requests.delete("k", "k07"), Requests.delete("k", "l"));
         return Stream.of(
                 Requests.delete("k", "l"),
                 new Command.LeaseRevoke(LEASE_ID),
@@ -57,7 +55,7 @@ class LargeCommandTest {
     void fill() {
         fixture.apply(new Command.LeaseGrant(LEASE_ID, 60));
         for (int i = 0; i < KEY_COUNT; i++) {
-            fixture.apply(new Command.Put(key(i), bytes("v"), LEASE_ID, false, false, false));
+            fixture.apply(new Command.Put(key(i), bytes("v"), LEASE_ID));
         }
         fixture.commit();
     }
@@ -67,14 +65,14 @@ class LargeCommandTest {
         fixture.close();
     }
 
-    private static List<Object> describe(StateMachine state) {
+    private static List<Object> describe(StateWriter state) {
         return List.of(
                 state.applied(),
-                state.hash(),
-                state.hashKv(0),
-                state.keyCount(),
-                state.leases(),
-                state.leaseKeys(LEASE_ID).size());
+                state.storage().hash(),
+                state.kv().hashKv(0),
+                state.kv().keyCount(),
+                state.leases().all(),
+                state.leases().keys(LEASE_ID).size());
     }
 
     /** Applies a command, and returns the store as a crash after each spill would leave it. */
@@ -104,7 +102,7 @@ class LargeCommandTest {
         List<Object> after = describe(fixture.state);
         assertEquals(2 * KEY_COUNT, fixture.store.recordCount(Keyspaces.KEY));
         for (FakeStateStore store : crashedStores) {
-            try (StateMachine recovered = StateMachine.open(store)) {
+            try (StateWriter recovered = StateWriter.open(store)) {
                 assertEquals(before, describe(recovered));
                 recovered.apply(command, position);
                 recovered.commit(Durability.SYNC).join();
@@ -125,7 +123,7 @@ class LargeCommandTest {
         fixture.put("other", "v");
         fixture.restart();
 
-        assertEquals(KEY_COUNT + 1, fixture.state.keyCount());
+        assertEquals(KEY_COUNT + 1, fixture.state.kv().keyCount());
         assertEquals(KEY_COUNT + 1, fixture.store.recordCount(Keyspaces.KEY));
     }
 
@@ -136,7 +134,7 @@ class LargeCommandTest {
             long revision = fixture.state.revision();
 
             fixture.apply(new Command.LeaseRevoke(LEASE_ID));
-            fixture.apply(new Command.Put(key(KEY_COUNT - 1), EMPTY, 0, false, false, false));
+            fixture.apply(new Command.Put(key(KEY_COUNT - 1), EMPTY, 0));
 
             List<Long> revisions = new ArrayList<>();
             for (WatchMessage message = stream.next(); message != null; message = stream.next()) {

@@ -13,13 +13,6 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +23,11 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Model-based test: runs random commands and reads against both the state machine and a {@link
@@ -52,7 +50,7 @@ class ModelTest {
     private Random random;
     private RandomRequests requestGenerator;
     private StateStore store;
-    private StateMachine state;
+    private StateWriter state;
     private ReferenceModel model;
 
     /** All commands, starting at index 1, for replay after a crash. */
@@ -96,7 +94,7 @@ class ModelTest {
         openStateMachine();
         for (int step = 0; step < STEPS; step++) runRandomStep();
         commit(Durability.SYNC);
-        while (state.isCompactionPending()) {
+        while (state.kv().isCompactionPending()) {
             state.compactStep(1 + random.nextInt(10));
             commit(Durability.LAZY);
         }
@@ -133,23 +131,23 @@ class ModelTest {
         Object expected = resultOrError(() -> model.apply(command));
         Object actual =
                 resultOrError(() ->
-                        state.load(
+                        state.kv().load(
                                 state.apply(command, Caller.ANONYMOUS, position, inlineBytes())));
         assertSameOutcome(expected, actual, () -> DeepToString.of(command));
         assertEquals(position, state.applied());
         assertEquals(model.revision(), state.revision());
-        assertEquals(model.compactRevision(), state.compactRevision());
+        assertEquals(model.compactRevision(), state.kv().compactRevision());
         assertLeasesMatchModel();
     }
 
     private void assertLeasesMatchModel() {
-        var leases = new ArrayList<>(state.leases());
+        var leases = new ArrayList<>(state.leases().all());
         leases.sort(Comparator.comparingLong(Lease::id));
         assertEquals(model.leases(), leases);
         for (Lease lease : leases) {
             assertSameOutcome(
                     model.leaseKeys(lease.id()),
-                    state.leaseKeys(lease.id()),
+                    state.leases().keys(lease.id()),
                     () -> "keys of " + lease);
         }
     }
@@ -159,7 +157,7 @@ class ModelTest {
         assertSameOutcome(
                 resultOrError(() -> model.range(query)),
                 resultOrError(() ->
-                        state.load(state.range(query, inlineBytes(), () -> false), () -> false)),
+                        state.kv().load(state.kv().range(query, inlineBytes(), () -> false), () -> false)),
                 () -> DeepToString.of(query));
     }
 
@@ -171,12 +169,12 @@ class ModelTest {
     private void hashAndCompare() {
         long revision = requestGenerator.revision(model);
         boolean isHashCached =
-                state.compactionHashes().stream().anyMatch(h -> h.hashRevision() == revision);
+                state.kv().compactionHashes().stream().anyMatch(h -> h.hashRevision() == revision);
         Object expected =
                 resultOrError(
                         () -> isHashCached ? model.compactionHash(revision) : model.hash(revision));
         assertSameOutcome(
-                expected, resultOrError(() -> state.hashKv(revision)), () -> "hash at " + revision);
+                expected, resultOrError(() -> state.kv().hashKv(revision)), () -> "hash at " + revision);
     }
 
     private void commit(Durability durability) {
@@ -204,7 +202,7 @@ class ModelTest {
     private void openStateMachine() {
         // Use tiny caches, so that reads also go to the store.
         state =
-                StateMachine.open(
+                StateWriter.open(
                         store, new StateOptions(random.nextInt(2000), random.nextInt(2000)));
     }
 

@@ -1,11 +1,20 @@
 package io.quorate.engine.state;
 
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
-
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -34,8 +43,8 @@ final class RandomRequests {
             case 2 ->
                     new Command.LeaseCheckpoint(
                             List.of(
-                                    new Command.Checkpoint(randomLeaseId(), random.nextInt(9)),
-                                    new Command.Checkpoint(randomLeaseId(), 5)));
+                                    LeaseCheckpoint.newBuilder().setID(randomLeaseId()).setRemainingTTL(random.nextInt(9)).build(),
+                                    LeaseCheckpoint.newBuilder().setID(randomLeaseId()).setRemainingTTL(5).build()));
             default -> new Command.LeaseRevoke(randomLeaseId());
         };
     }
@@ -82,23 +91,11 @@ final class RandomRequests {
     }
 
     RangeQuery query(ReferenceModel model) {
-        return new RangeQuery(
-                randomKey(),
-                randomRangeEnd(),
-                random.nextInt(3) == 0 ? random.nextInt(12) - 1 : 0,
-                random.nextBoolean() ? revision(model) : 0,
-                random.nextBoolean()
-                        ? RangeQuery.Order.NONE
-                        : RangeQuery.Order.of(random.nextInt(3)),
-                random.nextBoolean()
-                        ? RangeQuery.SortTarget.KEY
-                        : RangeQuery.SortTarget.of(random.nextInt(5)),
-                random.nextInt(5) == 0,
-                random.nextInt(8) == 0,
-                randomRevisionFilter(model),
-                randomRevisionFilter(model),
-                randomRevisionFilter(model),
-                randomRevisionFilter(model));
+        return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomKey())).setRangeEnd(ZeroCopyBytes.of(randomRangeEnd())).setLimit(random.nextInt(3) == 0 ? random.nextInt(12) - 1 : 0).setRevision(random.nextBoolean() ? revision(model) : 0).setSortOrder(random.nextBoolean()
+                        ? SortOrder.NONE
+                        : SortOrder.forNumber(random.nextInt(3))).setSortTarget(random.nextBoolean()
+                        ? SortTarget.KEY
+                        : SortTarget.forNumber(random.nextInt(5))).setKeysOnly(random.nextInt(5) == 0).setCountOnly(random.nextInt(8) == 0).setMinModRevision(randomRevisionFilter(model)).setMaxModRevision(randomRevisionFilter(model)).setMinCreateRevision(randomRevisionFilter(model)).setMaxCreateRevision(randomRevisionFilter(model)).build());
     }
 
     /**
@@ -138,22 +135,16 @@ final class RandomRequests {
         byte[] value = new byte[random.nextInt(40)];
         random.nextBytes(value);
         boolean ignoreValue = random.nextInt(8) == 0;
-        return new Command.Put(
-                randomKey(),
-                ignoreValue && random.nextInt(10) > 0 ? new byte[0] : value,
-                random.nextInt(3) == 0 ? randomLeaseId() : 0,
-                random.nextInt(3) == 0,
-                ignoreValue,
-                random.nextInt(8) == 0);
+        return new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(randomKey())).setValue(ZeroCopyBytes.of(ignoreValue && random.nextInt(10) > 0 ? new byte[0] : value)).setLease(random.nextInt(3) == 0 ? randomLeaseId() : 0).setPrevKv(random.nextInt(3) == 0).setIgnoreValue(ignoreValue).setIgnoreLease(random.nextInt(8) == 0).build());
     }
 
     private Command.DeleteRange randomDelete() {
         byte[] end = random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0];
-        return new Command.DeleteRange(randomKey(), end, random.nextInt(3) == 0);
+        return new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomKey())).setRangeEnd(ZeroCopyBytes.of(end)).setPrevKv(random.nextInt(3) == 0).build());
     }
 
     private Command.Txn randomTxn(ReferenceModel model, int depth) {
-        List<Command.Compare> compares = new ArrayList<>();
+        List<Compare> compares = new ArrayList<>();
         for (int i = random.nextInt(3); i > 0; i--) compares.add(randomCompare(model));
         return new Command.Txn(compares, randomOps(model, depth), randomOps(model, depth));
     }
@@ -166,26 +157,20 @@ final class RandomRequests {
 
     private Command.Op randomOp(ReferenceModel model, int depth) {
         int roll = random.nextInt(10);
-        if (roll < 4) return new Command.PutOp(randomPut());
-        if (roll < 6) return new Command.DeleteRangeOp(randomDelete());
-        if (roll < 8 && depth > 0) return new Command.TxnOp(randomTxn(model, depth - 1));
+        if (roll < 4) return randomPut();
+        if (roll < 6) return randomDelete();
+        if (roll < 8 && depth > 0) return randomTxn(model, depth - 1);
         return new Command.RangeOp(query(model));
     }
 
-    private Command.Compare randomCompare(ReferenceModel model) {
-        Command.Target target = Command.Target.values()[random.nextInt(5)];
+    private Compare randomCompare(ReferenceModel model) {
+        CompareTarget target = CompareTarget.forNumber(random.nextInt(5));
         long numericValue =
-                target == Command.Target.VERSION || target == Command.Target.LEASE
+                target == CompareTarget.VERSION || target == CompareTarget.LEASE
                         ? random.nextInt(4)
                         : random.nextLong(model.revision() + 1);
         byte[] value = new byte[random.nextInt(3)];
         random.nextBytes(value);
-        return new Command.Compare(
-                randomKey(),
-                random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0],
-                target,
-                Command.CompareResult.values()[random.nextInt(4)],
-                random.nextInt(3) == 0 ? 0 : numericValue,
-                value);
+        return Requests.compare(randomKey(), random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0], target, CompareResult.forNumber(random.nextInt(4)), random.nextInt(3) == 0 ? 0 : numericValue, value);
     }
 }

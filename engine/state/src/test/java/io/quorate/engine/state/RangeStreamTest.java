@@ -4,28 +4,25 @@ import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.range;
 import static io.quorate.engine.state.Requests.text;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
-import io.quorate.engine.state.model.RangeQuery.Order;
-import io.quorate.engine.state.model.RangeQuery.SortTarget;
 import io.quorate.engine.state.model.RangeResult;
-
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NoSuchElementException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import java.util.ArrayList;
-import java.util.List;
-import java.util.NoSuchElementException;
 
 /** Tests chunked range reads. */
 class RangeStreamTest {
@@ -45,15 +42,14 @@ class RangeStreamTest {
 
     private List<RangeStream.Chunk> readChunks(Requests.QueryBuilder query, long targetBytes) {
         List<RangeStream.Chunk> chunks = new ArrayList<>();
-        fixture.state
-                .rangeStream(query.build(), targetBytes)
+        new RangeStream(fixture.state.kv(), query.build(), targetBytes)
                 .forEachRemaining(chunk -> chunks.add(load(chunk)));
         return chunks;
     }
 
     private RangeStream.Chunk load(RangeStream.Chunk chunk) {
         RangeResult result = chunk.result();
-        List<KeyValue> kvs = fixture.state.load(result, () -> false).kvs();
+        List<KeyValue> kvs = fixture.state.kv().load(result, () -> false).kvs();
         return new RangeStream.Chunk(
                 new RangeResult(result.revision(), kvs, result.more(), result.count()),
                 chunk.last());
@@ -106,7 +102,7 @@ class RangeStreamTest {
     @Test
     @Tag("KV-28")
     void allChunksUseRevisionOfFirstChunk() {
-        RangeStream stream = fixture.state.rangeStream(all().build(), 1 << 20);
+        RangeStream stream = new RangeStream(fixture.state.kv(), all().build(), 1 << 20);
         stream.next();
         fixture.apply(Requests.delete("k", "l"));
         fixture.apply(put("k0105", "new"));
@@ -121,7 +117,7 @@ class RangeStreamTest {
 
     @Test
     void failsWhenRevisionIsCompactedBetweenChunks() {
-        RangeStream stream = fixture.state.rangeStream(all().build(), 1 << 20);
+        RangeStream stream = new RangeStream(fixture.state.kv(), all().build(), 1 << 20);
         stream.next();
         fixture.put("k", "1");
         fixture.compact(KEY_COUNT + 2);
@@ -161,12 +157,12 @@ class RangeStreamTest {
     @Test
     @Tag("KV-29")
     void rejectsCustomSortAndRevisionFilters() {
-        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, Order.ASCEND));
-        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, Order.NONE));
-        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.KEY, Order.DESCEND));
+        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, SortOrder.ASCEND));
+        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.MOD, SortOrder.NONE));
+        assertRejected(EtcdError.STREAM_SORT, all().sort(SortTarget.KEY, SortOrder.DESCEND));
         assertRejected(EtcdError.STREAM_FILTERS, all().modRevisionBetween(1, 0));
         assertRejected(EtcdError.KEY_NOT_PROVIDED, range("", "\0"));
-        RequestValidator.checkRangeStream(all().sort(SortTarget.KEY, Order.ASCEND).build());
+        RequestValidator.checkRangeStream(all().sort(SortTarget.KEY, SortOrder.ASCEND).build());
     }
 
     private static void assertRejected(EtcdError error, Requests.QueryBuilder query) {

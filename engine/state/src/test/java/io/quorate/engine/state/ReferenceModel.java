@@ -1,5 +1,9 @@
 package io.quorate.engine.state;
 
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.api.proto.RangeRequest.SortOrder;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -8,10 +12,10 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.RevisionKey;
-
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -76,9 +80,9 @@ final class ReferenceModel {
                     }
                     case Command.DeleteRange delete -> delete(delete);
                     case Command.Txn txn -> txn(txn);
-                    case Command.Compact compact -> compact(compact.revision());
+                    case Command.Compact compact -> compact(compact.request().getRevision());
                     case Command.LeaseGrant grant -> grant(grant);
-                    case Command.LeaseRevoke revoke -> revoke(revoke.id());
+                    case Command.LeaseRevoke revoke -> revoke(revoke.request().getID());
                     case Command.LeaseCheckpoint checkpoint -> checkpoint(checkpoint);
                     case Command.MemberAdd ignored -> throw new AssertionError();
                     case Command.MemberRemove ignored -> throw new AssertionError();
@@ -137,24 +141,24 @@ final class ReferenceModel {
     }
 
     private static boolean passesFilters(KeyValue kv, RangeQuery query) {
-        if (query.maxModRevision() != 0 && kv.modRevision() > query.maxModRevision()) return false;
-        if (query.minModRevision() != 0 && kv.modRevision() < query.minModRevision()) return false;
-        if (query.maxCreateRevision() != 0 && kv.createRevision() > query.maxCreateRevision()) {
+        if (query.request().getMaxModRevision() != 0 && kv.modRevision() > query.request().getMaxModRevision()) return false;
+        if (query.request().getMinModRevision() != 0 && kv.modRevision() < query.request().getMinModRevision()) return false;
+        if (query.request().getMaxCreateRevision() != 0 && kv.createRevision() > query.request().getMaxCreateRevision()) {
             return false;
         }
-        return query.minCreateRevision() == 0 || kv.createRevision() >= query.minCreateRevision();
+        return query.request().getMinCreateRevision() == 0 || kv.createRevision() >= query.request().getMinCreateRevision();
     }
 
     private static Comparator<KeyValue> comparator(RangeQuery query) {
         Comparator<KeyValue> comparator =
-                switch (query.sortTarget()) {
-                    case KEY -> (a, b) -> Arrays.compareUnsigned(a.key(), b.key());
+                switch (query.request().getSortTarget()) {
+                    case KEY, UNRECOGNIZED -> (a, b) -> Arrays.compareUnsigned(a.key(), b.key());
                     case VERSION -> Comparator.comparingLong(KeyValue::version);
                     case CREATE -> Comparator.comparingLong(KeyValue::createRevision);
                     case MOD -> Comparator.comparingLong(KeyValue::modRevision);
                     case VALUE -> (a, b) -> Arrays.compareUnsigned(a.value(), b.value());
                 };
-        return query.order() == RangeQuery.Order.DESCEND ? comparator.reversed() : comparator;
+        return query.request().getSortOrder() == SortOrder.DESCEND ? comparator.reversed() : comparator;
     }
 
     private static KeyValue withoutValue(KeyValue kv) {
@@ -168,24 +172,24 @@ final class ReferenceModel {
     }
 
     private Result grant(Command.LeaseGrant grant) {
-        if (grant.id() == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
-        if (grant.ttl() > 9_000_000_000L) throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
-        if (leases.containsKey(grant.id())) throw EtcdError.LEASE_EXISTS.exception();
-        leases.put(grant.id(), new Lease(grant.id(), grant.ttl(), 0));
-        return new Result.LeaseGrant(revision, grant.id(), grant.ttl());
+        if (grant.request().getID() == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
+        if (grant.request().getTTL() > 9_000_000_000L) throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
+        if (leases.containsKey(grant.request().getID())) throw EtcdError.LEASE_EXISTS.exception();
+        leases.put(grant.request().getID(), new Lease(grant.request().getID(), grant.request().getTTL(), 0));
+        return new Result.LeaseGrant(revision, grant.request().getID(), grant.request().getTTL());
     }
 
     private Result revoke(long id) {
         if (leases.remove(id) == null) throw EtcdError.LEASE_NOT_FOUND.exception();
-        for (byte[] key : leaseKeys(id)) delete(new Command.DeleteRange(key, new byte[0], false));
+        for (byte[] key : leaseKeys(id)) delete(new Command.DeleteRange(key, new byte[0]));
         return new Result.Done(currentRevision());
     }
 
     private Result checkpoint(Command.LeaseCheckpoint command) {
-        for (Command.Checkpoint checkpoint : command.checkpoints()) {
+        for (LeaseCheckpoint checkpoint : command.request().getCheckpointsList()) {
             leases.computeIfPresent(
-                    checkpoint.id(),
-                    (id, lease) -> new Lease(id, lease.ttl(), checkpoint.remainingTtl()));
+                    checkpoint.getID(),
+                    (id, lease) -> new Lease(id, lease.ttl(), checkpoint.getRemainingTTL()));
         }
         return new Result.Done(revision);
     }
@@ -202,10 +206,10 @@ final class ReferenceModel {
     }
 
     private void checkPut(Command.Put put, List<Command.DeleteRange> deletes) {
-        if (put.lease() != 0 && !leases.containsKey(put.lease())) {
+        if (put.request().getLease() != 0 && !leases.containsKey(put.request().getLease())) {
             throw EtcdError.LEASE_NOT_FOUND.exception();
         }
-        if (!put.ignoreValue() && !put.ignoreLease()) return;
+        if (!put.request().getIgnoreValue() && !put.request().getIgnoreLease()) return;
         boolean exists = visibleRecords(put.key(), new byte[0], currentRevision()).size() == 1;
         for (Command.DeleteRange delete : deletes) {
             if (inRange(put.key(), delete.key(), delete.rangeEnd())) exists = false;
@@ -216,11 +220,11 @@ final class ReferenceModel {
     private Result.Put put(Command.Put put) {
         StoredRecord previousRecord =
                 visibleRecords(put.key(), new byte[0], currentRevision()).get(put.key());
-        byte[] value = put.ignoreValue() ? previousRecord.value : put.value();
+        byte[] value = put.request().getIgnoreValue() ? previousRecord.value : put.request().getValue().toByteArray();
         long mainRevision = revision + 1;
         long createRevision = previousRecord == null ? mainRevision : previousRecord.createRevision;
         long version = previousRecord == null ? 1 : previousRecord.version + 1;
-        long lease = put.ignoreLease() ? previousRecord.lease : put.lease();
+        long lease = put.request().getIgnoreLease() ? previousRecord.lease : put.request().getLease();
         records.add(
                 new StoredRecord(
                         put.key(),
@@ -233,7 +237,7 @@ final class ReferenceModel {
                         lease));
         return new Result.Put(
                 currentRevision(),
-                put.prevKv() && previousRecord != null ? previousRecord.kv() : null);
+                put.request().getPrevKv() && previousRecord != null ? previousRecord.kv() : null);
     }
 
     private Result.DeleteRange delete(Command.DeleteRange delete) {
@@ -247,7 +251,7 @@ final class ReferenceModel {
                             entry.key, revision + 1, subRevision++, true, 0, 0, new byte[0], 0));
         }
         List<KeyValue> previousKvs =
-                delete.prevKv()
+                delete.request().getPrevKv()
                         ? deletedRecords.stream().map(StoredRecord::kv).toList()
                         : List.of();
         return new Result.DeleteRange(currentRevision(), deletedRecords.size(), previousKvs);
@@ -265,7 +269,7 @@ final class ReferenceModel {
         boolean success = txn.compares().stream().allMatch(this::evaluate);
         branchChoices.add(success);
         for (Command.Op op : success ? txn.success() : txn.failure()) {
-            if (op instanceof Command.TxnOp(var inner)) chooseBranches(inner, branchChoices);
+            if (op instanceof Command.Txn inner) chooseBranches(inner, branchChoices);
         }
     }
 
@@ -278,9 +282,9 @@ final class ReferenceModel {
                     if (query.revision() > revision) throw EtcdError.FUTURE_REVISION.exception();
                     if (query.revision() < compactRevision) throw EtcdError.COMPACTED.exception();
                 }
-                case Command.PutOp(var put) -> checkPut(put, deletes);
-                case Command.DeleteRangeOp(var delete) -> deletes.add(delete);
-                case Command.TxnOp(var inner) -> checkTxn(inner, branchChoices, deletes);
+                case Command.Put put -> checkPut(put, deletes);
+                case Command.DeleteRange delete -> deletes.add(delete);
+                case Command.Txn inner -> checkTxn(inner, branchChoices, deletes);
                 case Command.EmptyOp() -> throw new AssertionError();
             }
         }
@@ -293,41 +297,43 @@ final class ReferenceModel {
             results.add(
                     switch (op) {
                         case Command.RangeOp(var query) -> new Result.RangeOpResult(range(query));
-                        case Command.PutOp(var put) -> new Result.PutOpResult(put(put));
-                        case Command.DeleteRangeOp(var delete) ->
-                                new Result.DeleteRangeOpResult(delete(delete));
-                        case Command.TxnOp(var inner) ->
-                                new Result.TxnOpResult(executeTxn(inner, branchChoices));
+                        case Command.Put put -> put(put);
+                        case Command.DeleteRange delete ->
+                                delete(delete);
+                        case Command.Txn inner ->
+                                executeTxn(inner, branchChoices);
                         case Command.EmptyOp() -> throw new AssertionError();
                     });
         }
         return new Result.Txn(0, success, results);
     }
 
-    private boolean evaluate(Command.Compare compare) {
+    private boolean evaluate(Compare compare) {
         Collection<StoredRecord> visibleRecords =
-                visibleRecords(compare.key(), compare.rangeEnd(), revision).values();
+                visibleRecords(ZeroCopyBytes.of(compare.getKey()), ZeroCopyBytes.of(compare.getRangeEnd()), revision).values();
         if (visibleRecords.isEmpty()) {
-            return compare.target() != Command.Target.VALUE
+            return compare.getTarget() != CompareTarget.VALUE
                     && evaluate(compare, new StoredRecord(null, 0, 0, true, 0, 0, null, 0));
         }
         return visibleRecords.stream().allMatch(entry -> evaluate(compare, entry));
     }
 
-    private static boolean evaluate(Command.Compare compare, StoredRecord entry) {
+    private static boolean evaluate(Compare compare, StoredRecord entry) {
         int comparison =
-                switch (compare.target()) {
-                    case VERSION -> Long.compare(entry.version, compare.numericValue());
-                    case CREATE -> Long.compare(entry.createRevision, compare.numericValue());
-                    case MOD -> Long.compare(entry.mainRevision, compare.numericValue());
-                    case LEASE -> Long.compare(entry.lease, compare.numericValue());
-                    case VALUE -> Arrays.compareUnsigned(entry.value, compare.value());
+                switch (compare.getTarget()) {
+                    case VERSION -> Long.compare(entry.version, compare.getVersion());
+                    case CREATE -> Long.compare(entry.createRevision, compare.getCreateRevision());
+                    case MOD -> Long.compare(entry.mainRevision, compare.getModRevision());
+                    case LEASE -> Long.compare(entry.lease, compare.getLease());
+ case UNRECOGNIZED -> 0;
+                    case VALUE -> Arrays.compareUnsigned(entry.value, ZeroCopyBytes.of(compare.getValue()));
                 };
-        return switch (compare.result()) {
+        return switch (compare.getResult()) {
             case EQUAL -> comparison == 0;
             case NOT_EQUAL -> comparison != 0;
             case GREATER -> comparison > 0;
             case LESS -> comparison < 0;
+ case UNRECOGNIZED -> true;
         };
     }
 

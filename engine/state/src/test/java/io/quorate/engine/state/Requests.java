@@ -1,8 +1,15 @@
 package io.quorate.engine.state;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.RangeQuery;
-
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -22,15 +29,15 @@ public final class Requests {
     }
 
     public static Command.Put put(String key, String value) {
-        return new Command.Put(bytes(key), bytes(value), 0, false, false, false);
+        return new Command.Put(bytes(key), bytes(value), 0);
     }
 
     public static Command.DeleteRange delete(String key) {
-        return new Command.DeleteRange(bytes(key), EMPTY, false);
+        return new Command.DeleteRange(bytes(key), EMPTY);
     }
 
     public static Command.DeleteRange delete(String key, String end) {
-        return new Command.DeleteRange(bytes(key), bytes(end), false);
+        return new Command.DeleteRange(bytes(key), bytes(end));
     }
 
     public static Command.Compact compact(long revision) {
@@ -38,35 +45,37 @@ public final class Requests {
     }
 
     public static Command.Txn txn(
-            List<Command.Compare> compares, List<Command.Op> success, List<Command.Op> failure) {
+            List<Compare> compares, List<Command.Op> success, List<Command.Op> failure) {
         return new Command.Txn(compares, success, failure);
     }
 
-    public static Command.Op op(Command.Put put) {
-        return new Command.PutOp(put);
-    }
 
-    public static Command.Op op(Command.DeleteRange delete) {
-        return new Command.DeleteRangeOp(delete);
-    }
 
     public static Command.Op op(RangeQuery query) {
         return new Command.RangeOp(query);
     }
 
-    public static Command.Op op(Command.Txn txn) {
-        return new Command.TxnOp(txn);
+
+    public static Compare compare(String key, CompareTarget target, CompareResult relation, long numericValue) {
+        return compare(bytes(key), EMPTY, target, relation, numericValue, EMPTY);
     }
 
-    public static Command.Compare compare(
-            String key, Command.Target target, Command.CompareResult relation, long numericValue) {
-        return new Command.Compare(bytes(key), EMPTY, target, relation, numericValue, EMPTY);
+    /** Returns a compare with the one of the two operands that its target uses. */
+    public static Compare compare(byte[] key, byte[] rangeEnd, CompareTarget target, CompareResult relation, long numericValue, byte[] value) {
+        var compare = Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).setTarget(target).setResult(relation);
+        switch (target) {
+            case VERSION -> compare.setVersion(numericValue);
+            case CREATE -> compare.setCreateRevision(numericValue);
+            case MOD -> compare.setModRevision(numericValue);
+            case LEASE -> compare.setLease(numericValue);
+            case VALUE, UNRECOGNIZED -> compare.setValue(ZeroCopyBytes.of(value));
+        }
+        return compare.build();
     }
 
-    public static Command.Compare compareValue(
-            String key, Command.CompareResult relation, String value) {
-        return new Command.Compare(
-                bytes(key), EMPTY, Command.Target.VALUE, relation, 0, bytes(value));
+    public static Compare compareValue(
+            String key, CompareResult relation, String value) {
+        return Compare.newBuilder().setKey(ByteString.copyFromUtf8(key)).setTarget(CompareTarget.VALUE).setResult(relation).setValue(ByteString.copyFromUtf8(value)).build();
     }
 
     public static QueryBuilder get(String key) {
@@ -87,8 +96,8 @@ public final class Requests {
         private byte[] end = EMPTY;
         private long limit;
         private long revision;
-        private RangeQuery.Order order = RangeQuery.Order.NONE;
-        private RangeQuery.SortTarget target = RangeQuery.SortTarget.KEY;
+        private SortOrder order = SortOrder.NONE;
+        private SortTarget target = SortTarget.KEY;
         private boolean keysOnly;
         private boolean countOnly;
         private final long[] revisionBounds = new long[4];
@@ -113,7 +122,7 @@ public final class Requests {
             return this;
         }
 
-        public QueryBuilder sort(RangeQuery.SortTarget sortTarget, RangeQuery.Order sortOrder) {
+        public QueryBuilder sort(SortTarget sortTarget, SortOrder sortOrder) {
             target = sortTarget;
             order = sortOrder;
             return this;
@@ -142,19 +151,7 @@ public final class Requests {
         }
 
         public RangeQuery build() {
-            return new RangeQuery(
-                    key,
-                    end,
-                    limit,
-                    revision,
-                    order,
-                    target,
-                    keysOnly,
-                    countOnly,
-                    revisionBounds[0],
-                    revisionBounds[1],
-                    revisionBounds[2],
-                    revisionBounds[3]);
+            return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(end)).setLimit(limit).setRevision(revision).setSortOrder(order).setSortTarget(target).setKeysOnly(keysOnly).setCountOnly(countOnly).setMinModRevision(revisionBounds[0]).setMaxModRevision(revisionBounds[1]).setMinCreateRevision(revisionBounds[2]).setMaxCreateRevision(revisionBounds[3]).build());
         }
     }
 }

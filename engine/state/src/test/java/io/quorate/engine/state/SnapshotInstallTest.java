@@ -1,12 +1,10 @@
 package io.quorate.engine.state;
 
 import static io.quorate.engine.state.Requests.bytes;
-import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.range;
 import static io.quorate.engine.state.Requests.text;
 import static io.quorate.engine.state.Requests.txn;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,14 +27,6 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +42,12 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Installs snapshots repeatedly while reads and watches are running. Each write sets ten keys to
@@ -78,9 +74,9 @@ class SnapshotInstallTest {
         try (ExecutorService executor = Executors.newCachedThreadPool();
                 StateStore leaderStore = backend.open(subdirectory("ahead"), Runnable::run);
                 StateStore followerStore = backend.open(subdirectory("behind"), executor);
-                StateMachine leader = StateMachine.open(leaderStore, NO_CACHE);
-                StateMachine follower =
-                        StateMachine.open(
+                StateWriter leader = StateWriter.open(leaderStore, NO_CACHE);
+                StateWriter follower =
+                        StateWriter.open(
                                 followerStore, NO_CACHE, task -> executor.execute(task))) {
             Semaphore available = new Semaphore(0);
             try (WatchStream stream = follower.watches().open(available::release)) {
@@ -102,8 +98,8 @@ class SnapshotInstallTest {
                 }
                 for (Future<?> task : tasks) task.get(1, TimeUnit.MINUTES);
             }
-            assertEquals(leader.hashKv(0), follower.hashKv(0));
-            assertEquals(leader.leases(), follower.leases());
+            assertEquals(leader.kv().hashKv(0), follower.kv().hashKv(0));
+            assertEquals(leader.leases().all(), follower.leases().all());
         }
     }
 
@@ -112,7 +108,7 @@ class SnapshotInstallTest {
     }
 
     private static void writeAndInstallSnapshots(
-            StateMachine leader, StateMachine follower, StateStore leaderStore, Random random) {
+            StateWriter leader, StateWriter follower, StateStore leaderStore, Random random) {
         long index = 0;
         for (int round = 0; round < ROUNDS; round++) {
             long lastSharedIndex = index + 1 + random.nextInt(20);
@@ -137,17 +133,17 @@ class SnapshotInstallTest {
         }
     }
 
-    private static void maybeCompactStep(StateMachine state, Random random) {
-        if (state.isCompactionPending() && random.nextBoolean()) {
+    private static void maybeCompactStep(StateWriter state, Random random) {
+        if (state.kv().isCompactionPending() && random.nextBoolean()) {
             state.compactStep(1 + random.nextInt(30));
             state.commit(Durability.LAZY).join();
         }
     }
 
-    private static Command randomCommand(long index, StateMachine state, Random random) {
+    private static Command randomCommand(long index, StateWriter state, Random random) {
         if (random.nextInt(15) == 0) {
             long compactRevision = state.revision() - random.nextInt(20);
-            if (compactRevision > state.compactRevision() && compactRevision > 0) {
+            if (compactRevision > state.kv().compactRevision() && compactRevision > 0) {
                 return Requests.compact(compactRevision);
             }
         }
@@ -155,11 +151,11 @@ class SnapshotInstallTest {
         List<Command.Op> puts = new ArrayList<>();
         // The revision that this command creates.
         String value = String.valueOf(state.revision() + 1);
-        for (int i = 0; i < KEY_COUNT; i++) puts.add(op(put("k" + i, value)));
+        for (int i = 0; i < KEY_COUNT; i++) puts.add(put("k" + i, value));
         return txn(List.of(), puts, List.of());
     }
 
-    private static void installSnapshot(StateStore sourceStore, StateMachine follower) {
+    private static void installSnapshot(StateStore sourceStore, StateWriter follower) {
         try (ReadView view = sourceStore.view()) {
             SnapshotInstaller installer = follower.beginInstall(view.applied());
             for (var keyspace : Keyspaces.ALL) {
@@ -171,7 +167,7 @@ class SnapshotInstallTest {
         }
     }
 
-    private Void readUntilFinished(StateMachine state, Random random) {
+    private Void readUntilFinished(StateWriter state, Random random) {
         long lastRevision = 0;
         while (!finished) {
             long currentRevision = state.revision();
@@ -180,7 +176,7 @@ class SnapshotInstallTest {
             long requestedRevision =
                     random.nextBoolean() ? 0 : Math.max(1, currentRevision - random.nextInt(30));
             try {
-                if (random.nextInt(4) == 0) state.hashKv(requestedRevision);
+                if (random.nextInt(4) == 0) state.kv().hashKv(requestedRevision);
                 else assertRangeIsConsistent(state, requestedRevision, currentRevision);
             } catch (EtcdException e) {
                 assertEquals(EtcdError.COMPACTED, e.error());
@@ -191,8 +187,8 @@ class SnapshotInstallTest {
     }
 
     private static void assertRangeIsConsistent(
-            StateMachine state, long requestedRevision, long minRevision) {
-        RangeResult result = state.range(range("k", "l").atRevision(requestedRevision).build());
+            StateWriter state, long requestedRevision, long minRevision) {
+        RangeResult result = state.kv().range(range("k", "l").atRevision(requestedRevision).build());
         assertTrue(result.revision() >= minRevision);
         if (result.kvs().isEmpty()) return;
         assertEquals(KEY_COUNT, result.kvs().size());
@@ -270,18 +266,18 @@ class SnapshotInstallTest {
     void rangeStreamKeepsItsRevisionAcrossInstall() {
         try (StateStore store = TestBackend.MEMORY.open(directory, Runnable::run);
                 StateStore leaderStore = TestBackend.MEMORY.open(directory, Runnable::run);
-                StateMachine follower = StateMachine.open(store);
-                StateMachine leader = StateMachine.open(leaderStore)) {
+                StateWriter follower = StateWriter.open(store);
+                StateWriter leader = StateWriter.open(leaderStore)) {
             for (int i = 1; i <= 40; i++) {
                 Command put = put("key%02d".formatted(i), "old");
                 follower.apply(put, new LogPosition(i, 1));
                 leader.apply(put, new LogPosition(i, 1));
             }
-            RangeStream stream = follower.rangeStream(range("key", "kez").build(), 100);
+            RangeStream stream = new RangeStream(follower.kv(), range("key", "kez").build(), 100);
             List<String> seenValues = new ArrayList<>();
             Consumer<RangeStream.Chunk> readValues =
                     chunk ->
-                            follower.load(chunk.result(), () -> false)
+                            follower.kv().load(chunk.result(), () -> false)
                                     .kvs()
                                     .forEach(kv -> seenValues.add(text(kv.value())));
             readValues.accept(stream.next());

@@ -11,14 +11,13 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** A state machine on a fake store. The fixture assigns log positions automatically. */
 public final class StateMachineFixture implements AutoCloseable {
     public FakeStateStore store = new FakeStateStore();
-    public StateMachine state = StateMachine.open(store);
+    public StateWriter state = StateWriter.open(store);
     private long lastLogIndex;
 
     public Result apply(Command command) {
@@ -47,7 +46,7 @@ public final class StateMachineFixture implements AutoCloseable {
     }
 
     public RangeResult range(Requests.QueryBuilder query) {
-        return state.range(query.build());
+        return state.kv().range(query.build());
     }
 
     public String keys(Requests.QueryBuilder query) {
@@ -72,7 +71,7 @@ public final class StateMachineFixture implements AutoCloseable {
      * wait for readers.
      */
     public void finishCompaction() {
-        while (state.isCompactionPending()) {
+        while (state.kv().isCompactionPending()) {
             if (state.isCompactionBlocked()) state.revokeBlockingPins(/* idleOnly= */ false);
             state.compactStep(3);
             commit();
@@ -91,20 +90,20 @@ public final class StateMachineFixture implements AutoCloseable {
 
     private void reopen() {
         state.close();
-        state = StateMachine.open(store);
+        state = StateWriter.open(store);
         lastLogIndex = store.applied().index();
     }
 
     public void assertRejected(EtcdError error, Command command) {
         long revision = state.revision();
-        List<String> stateBefore = List.of(content(0), String.valueOf(state.compactRevision()));
+        List<String> stateBefore = List.of(content(0), String.valueOf(state.kv().compactRevision()));
         LogPosition position = nextPosition();
         EtcdException exception =
                 assertThrows(EtcdException.class, () -> state.apply(command, position));
         assertEquals(error, exception.error());
         assertEquals(position, state.applied());
         assertEquals(revision, state.revision());
-        assertEquals(stateBefore, List.of(content(0), String.valueOf(state.compactRevision())));
+        assertEquals(stateBefore, List.of(content(0), String.valueOf(state.kv().compactRevision())));
     }
 
     public void assertRejected(EtcdError error, Requests.QueryBuilder query) {

@@ -5,14 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
-
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-import java.util.List;
-import java.util.stream.IntStream;
-
-/** Tests {@link StateMachine#memoryBytes()}, and the compact form of the keys of a lease. */
+/** Tests {@link StateWriter#memoryBytes()}, and the compact form of the keys of a lease. */
 class StateMemoryTest {
     private static final List<String> KEYS =
             IntStream.range(0, 1000).mapToObj("key%04d"::formatted).toList();
@@ -25,12 +23,12 @@ class StateMemoryTest {
     }
 
     private long memoryBytes() {
-        return fixture.state.memoryBytes();
+        return fixture.state.storage().memoryBytes();
     }
 
     private void put(String key, long lease) {
         fixture.apply(
-                new Command.Put(Requests.bytes(key), Requests.EMPTY, lease, false, false, false));
+                new Command.Put(Requests.bytes(key), Requests.EMPTY, lease));
     }
 
     @Test
@@ -79,13 +77,13 @@ class StateMemoryTest {
             for (String key : KEYS.reversed()) put(lease + key, lease);
         }
         for (long lease : leases) {
-            List<byte[]> keys = fixture.state.leaseKeys(lease);
+            List<byte[]> keys = fixture.state.leases().keys(lease);
             fixture.apply(new Command.LeaseRevoke(lease));
             assertEquals(
                     KEYS.stream().map(key -> lease + key).toList(),
                     keys.stream().map(Requests::text).toList());
             assertEquals(lease + KEYS.get(500), Requests.text(keys.get(500)));
         }
-        assertEquals(0, fixture.state.keyCount());
+        assertEquals(0, fixture.state.kv().keyCount());
     }
 }

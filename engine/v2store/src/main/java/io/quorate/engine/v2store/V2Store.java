@@ -5,13 +5,11 @@ import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Lookup;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2StoreEvent.Action;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store behind etcd's v2 API: a tree of directories and files, with an event history and
@@ -24,7 +22,7 @@ import java.util.function.Consumer;
  * be serialized. Any thread may read without locking, and sees the state after the last completed
  * command.
  */
-public final class V2Store {
+public final class V2Store implements V2StoreReader {
     /** The root of the client keys. */
     public static final String KEYS_ROOT = "/1";
 
@@ -119,55 +117,44 @@ public final class V2Store {
         nextExpiry = nodes.nextExpiry();
     }
 
-    /**
-     * Returns the heap that the nodes and the event history retain, in bytes, including room for
-     * deleting all nodes in one command. It depends only on the content. Takes constant time.
-     */
+    @Override
     public long memoryBytes() {
         return snapshot.memoryBytes;
     }
 
-    /** Returns the index of the last event, or 0 if there has been none. */
+    @Override
     public long index() {
         return snapshot.index;
     }
 
-    /**
-     * Returns the earliest expiry time in nanoseconds since the epoch, or {@link Long#MAX_VALUE} if
-     * no node has a TTL.
-     */
+    @Override
     public long nextExpiry() {
         return nextExpiry;
     }
 
-    /** Returns the operation counters since this object was created. */
+    @Override
     public V2Statistics statistics() {
         return statistics;
     }
 
-    /** Returns the number of registered watchers. */
+    @Override
     public int watcherCount() {
         return watchHub.watcherCount();
     }
 
-    /** Looks up a node. If it does not exist, the error names the first missing path segment. */
+    @Override
     public Lookup get(String path) {
         Lookup result = lookup(V2Path.clean(path));
         statistics.recordOutcome(V2Statistics.Operation.GET, result);
         return result;
     }
 
-    /** Like {@link #get}, but not counted in the statistics. For the server's internal reads. */
+    @Override
     public Lookup peek(String path) {
         return lookup(V2Path.clean(path));
     }
 
-    /**
-     * Opens a cursor for a reader that may block, and must therefore not keep the result of {@link
-     * #get}. The store revokes the cursor if it retains too many deleted or replaced nodes.
-     *
-     * @return a cursor that the caller must close; empty if the node does not exist
-     */
+    @Override
     public Optional<V2Cursor> openCursor(String path) {
         synchronized (watchHub) {
             return peek(path) instanceof Found found
@@ -211,25 +198,14 @@ public final class V2Store {
         return new Found(path, current, index);
     }
 
-    /**
-     * Starts a watch.
-     *
-     * @param path the path to watch
-     * @param recursive whether to include events for descendants
-     * @param stream whether to continue after the first event
-     * @param sinceIndex the lowest unsigned index to deliver, or 0 for the next event
-     * @param listener called when the watcher has a new event or has ended. It runs on the thread
-     *     that modifies the store, and must not block
-     */
+    @Override
     public V2WatchResult watch(
             String path, boolean recursive, boolean stream, long sinceIndex, Runnable listener) {
         statistics.recordWatch();
         return watchHub.watch(V2Path.clean(path), recursive, stream, sinceIndex, listener);
     }
 
-    /**
-     * Recomputes the hash of all nodes from memory, in linear time. Equal stores have equal hashes.
-     */
+    @Override
     public V2StoreHash hash() {
         Found root = (Found) lookup(V2Path.ROOT);
         long[] sum = {0};
@@ -246,10 +222,7 @@ public final class V2Store {
         return new V2StoreHash(root.index(), sum[0]);
     }
 
-    /**
-     * Returns the hash of all nodes that was recorded with the event at an index, or empty if that
-     * event is not in the history.
-     */
+    @Override
     public OptionalLong hash(long index) {
         synchronized (watchHub) {
             return watchHub.history().nodesHashAt(index);

@@ -11,9 +11,6 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -21,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RaftLog} implemented as a segmented write-ahead log (WAL). See {@link WalFormat} for the
@@ -39,8 +37,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class FileRaftLog implements RaftLog {
     /**
-     * The on-disk format version. In format 2 the {@link WalHeadMarker} is mandatory. A log in
-     * format 1 gets a head marker at its next write.
+     * The on-disk format version.
      */
     private static final int FORMAT = 2;
 
@@ -86,7 +83,7 @@ public final class FileRaftLog implements RaftLog {
             StorageEnv env,
             WalSettings settings,
             AutoCloseable directoryLock,
-            @Nullable WalHeadMarker headMarker,
+            WalHeadMarker headMarker,
             WalRecovery.Result recoveryResult)
             throws IOException {
         this.env = env;
@@ -154,15 +151,15 @@ public final class FileRaftLog implements RaftLog {
      * Verifies the marker files, or creates them. A new log writes its head marker, then its format
      * marker, then segments, so a crash cannot leave a later file without the earlier ones.
      *
-     * @return the head marker, which can be null only in format 1
+     * @return the head marker
      */
-    private static @Nullable WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
+    private static WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
             throws IOException {
         FormatMarker formatMarker = new FormatMarker(PLUGIN_NAME, StorageProvider.Part.LOG, FORMAT);
         WalHeadMarker head = WalHeadMarker.find(io, directory);
         if (FormatMarker.find(io, directory).isPresent()) {
-            int format = formatMarker.verifyOrCreate(io, directory);
-            if (head == null && format == FORMAT) throw missingFileError(directory, "*.head");
+            formatMarker.verifyOrCreate(io, directory);
+ if (head == null) throw missingFileError(directory, "*.head");
             DirectoryLock.recover(io, directory);
             return head;
         }

@@ -3,14 +3,12 @@ package io.quorate.backend.file.wal;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes groups to the end of the WAL. It owns the write position, rolls to new segments, maintains
@@ -27,8 +25,8 @@ final class SegmentWriter {
     private final Consumer<WalSegment> onNewSegment;
 
     private @Nullable WalSegment currentSegment; // null until the first batch of a new log
-    // Null in a format 1 directory that has no head marker yet.
-    private @Nullable WalHeadMarker head;
+    
+    private WalHeadMarker head;
     // Set after a failed roll: a newer segment may exist on disk that records the current segment's
     // end offset, so nothing more may be appended to the current segment.
     private boolean mustRoll;
@@ -45,7 +43,7 @@ final class SegmentWriter {
     SegmentWriter(
             StorageEnv env,
             SegmentPreallocator preallocator,
-            @Nullable WalHeadMarker head,
+            WalHeadMarker head,
             WalRecovery.Result recoveryResult,
             Consumer<WalSegment> onNewSegment) {
         this.env = env;
@@ -171,7 +169,7 @@ final class SegmentWriter {
 
     /** Updates the head marker to the current segment, before the first batch is written to it. */
     private void advanceHeadMarker(WalSegment segment) {
-        if (head != null && head.segmentId() == segment.id) return;
+        if (head.segmentId() == segment.id) return;
         WalHeadMarker newHeadMarker = new WalHeadMarker(segment.id, segment.bytes);
         try {
             newHeadMarker.write(env.io(), directory, head);

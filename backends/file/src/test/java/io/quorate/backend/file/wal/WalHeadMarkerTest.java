@@ -1,7 +1,6 @@
 package io.quorate.backend.file.wal;
 
 import static io.quorate.backend.file.FaultyBackends.intercept;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,16 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
-import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -26,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 
 /** Tests the head marker and segment rollover. */
 class WalHeadMarkerTest {
@@ -52,23 +47,6 @@ class WalHeadMarkerTest {
         }
     }
 
-    @Test
-    void formatOneLogGetsHeadMarkerOnNextAppend() throws IOException {
-        try (RaftLog log = open(disk)) {
-            append(log, 10);
-        }
-        for (Path file : disk.list(DIRECTORY)) if (WalSegment.parseId(file) == 0) disk.delete(file);
-        new FormatMarker("file", Part.LOG, 1).verifyOrCreate(disk, DIRECTORY);
-        try (RaftLog log = open(disk)) {
-            assertEquals(1, log.lastIndex());
-            append(log, 10);
-        }
-        disk.delete(DIRECTORY.resolve(WalSegment.fileName(1)));
-        String message =
-                assertThrows(StorageException.CorruptionException.class, () -> open(disk))
-                        .getMessage();
-        assertTrue(message.contains("the newest segment of the Raft log, is missing"), message);
-    }
 
     /** An interrupted copy into a preallocated file produces this kind of corruption. */
     @Test

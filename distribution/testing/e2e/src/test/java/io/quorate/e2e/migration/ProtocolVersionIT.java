@@ -1,37 +1,27 @@
 package io.quorate.e2e.migration;
 
-import static io.quorate.e2e.migration.MixedCluster.retry;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
-
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-
-/** Runs this build together with older builds, etcd and newer clusters. */
+/** Runs this build together with etcd, and with clusters of unsupported versions. */
 @Tag("ci")
 final class ProtocolVersionIT {
     @RegisterExtension final Members memberFactory = Members.perTest();
@@ -44,37 +34,11 @@ final class ProtocolVersionIT {
         cluster.close();
     }
 
-    /** {@code -Dupgrade.from} is the {@code bin/etcd} of a build without version negotiation. */
-    @Test
-    @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
-    void rollingUpgradeUnderLoadRaisesTheVersionAfterTheLastMember() throws IOException {
-        Path oldBuild = launcher(Path.of(System.getProperty("upgrade.from")));
-        cluster.bootstrap(oldBuild, oldBuild, oldBuild);
-        List<Member> members = cluster.members();
-        try (var load = new MigrationLoad(members)) {
-            load.awaitProgress(50);
-            Member joiner = cluster.addAndStartLearner(launcher(Binaries.quorate()));
-            awaitVersion(joiner, 1);
-            for (Member member : members) {
-                assertEquals(1, version(joiner));
-                member.stop();
-                load.awaitProgress(50);
-                member.withEnv("BINARY", Binaries.quorate().toString()).start();
-                cluster.transferLeadership(member);
-                load.awaitProgress(50);
-                assertHashesMatch(load.watchedRevision());
-            }
-            for (Member member : cluster.members()) awaitVersion(member, 3);
-            load.awaitProgress(50);
-            load.stopAndVerify();
-            assertHashesMatch(load.watchedRevision());
-        }
-    }
 
     @Test
     @Tag("PK-23")
     void etcdReceivesNoEntriesUntilTheClusterReturnsToVersion0() throws IOException {
-        cluster.bootstrap(launcher(Binaries.quorate()));
+        cluster.bootstrap(Binaries.quorate());
         Member quorate = cluster.members().getFirst();
         assertEquals(3, version(quorate));
         long revision = cluster.client(quorate).kv().put("k", "v").getHeader().getRevision();
@@ -100,9 +64,9 @@ final class ProtocolVersionIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"3.8.0,0,it has version 3.8.0", "3.7.0,99,uses protocol version 99"})
+    @CsvSource({"3.8.0,0,it has version 3.8.0", "3.7.0,99,uses protocol version 99", "3.7.0,2,no longer supports"})
     @Tag("DG-02")
-    void joiningANewerClusterFailsBeforeTheFirstMessage(
+    void joiningAnUnsupportedClusterFailsBeforeTheFirstMessage(
             String clusterVersion, String protocolVersion, String expectedError)
             throws IOException {
         HttpServer peer = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -140,13 +104,6 @@ final class ProtocolVersionIT {
         }
     }
 
-    /** Returns a script that runs {@code $BINARY}, or else the given binary. */
-    private Path launcher(Path binary) throws IOException {
-        Path script = Files.createTempFile(memberFactory.newDirectory("bin"), "etcd", ".sh");
-        Files.writeString(script, "#!/bin/sh\nexec \"${BINARY:-" + binary + "}\" \"$@\"\n");
-        assertTrue(script.toFile().setExecutable(true));
-        return script;
-    }
 
     private static int version(Member member) {
         return (int) member.metric("quorate_cluster_protocol_version");
@@ -156,14 +113,4 @@ final class ProtocolVersionIT {
         Cluster.await(() -> version(member) == version, member::diagnostics);
     }
 
-    /** Compares the voters, because a learner does not serve this request. */
-    private void assertHashesMatch(long revision) {
-        Map<String, Integer> hashes = new TreeMap<>();
-        for (Member member : cluster.members().subList(0, 3)) {
-            hashes.put(
-                    member.name(),
-                    retry(() -> cluster.client(member).maintenance().hashKv(revision)).getHash());
-        }
-        assertEquals(1, Set.copyOf(hashes.values()).size(), hashes::toString);
-    }
 }

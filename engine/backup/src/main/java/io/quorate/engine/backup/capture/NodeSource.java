@@ -11,7 +11,6 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
-
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
@@ -68,12 +67,12 @@ record NodeSource(Node node, RaftLog log) implements BackupSource {
 
     @Override
     public long stateBytes() {
-        return node.state().sizeInUse();
+        return node.state().storage().sizeInUse();
     }
 
     @Override
     public Snapshot openSnapshot() {
-        return new ViewSnapshot(node.state().view());
+        return new ViewSnapshot(node.state().storage().view());
     }
 
     private record ViewSnapshot(ReadView view) implements Snapshot {

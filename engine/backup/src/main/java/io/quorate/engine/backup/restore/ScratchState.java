@@ -2,13 +2,12 @@ package io.quorate.engine.backup.restore;
 
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.state.HeapGuard;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
-
 import java.util.List;
 
 /** The state machine that a restore replays into. It is never synced. Not thread-safe. */
@@ -31,12 +30,12 @@ final class ScratchState implements AutoCloseable {
     record Frozen(ReadView view, long revision, List<Alarm> alarms) {}
 
     private final PipelinedStateStore store;
-    private final StateMachine state;
+    private final StateWriter state;
     private long bytesSinceCompaction;
 
     ScratchState(StateStore scratch) {
         this.store = new PipelinedStateStore(scratch);
-        this.state = StateMachine.open(store);
+        this.state = StateWriter.open(store);
     }
 
     long revision() {
@@ -60,9 +59,9 @@ final class ScratchState implements AutoCloseable {
      * @throws io.quorate.spi.storage.StorageException.FatalException if the heap is almost full
      */
     void reclaim() {
-        if (state.isCompactionPending()
+        if (state.kv().isCompactionPending()
                 && bytesSinceCompaction
-                        > Math.max(MIN_BYTES_BETWEEN_COMPACTIONS, state.sizeInUse() / 4)) {
+                        > Math.max(MIN_BYTES_BETWEEN_COMPACTIONS, state.storage().sizeInUse() / 4)) {
             compactAndCommit();
         }
         HeapGuard.check();
@@ -71,12 +70,12 @@ final class ScratchState implements AutoCloseable {
     /** Returns the current state, which later entries do not affect. */
     Frozen freeze() {
         compactAndCommit();
-        return new Frozen(state.view(), state.revision(), state.alarms());
+        return new Frozen(state.storage().view(), state.revision(), state.alarms());
     }
 
     private void compactAndCommit() {
         state.commit(Durability.LAZY).join();
-        while (state.isCompactionPending()) {
+        while (state.kv().isCompactionPending()) {
             state.compactStep(COMPACTION_STEP_RECORDS);
             state.commit(Durability.LAZY).join();
             bytesSinceCompaction = 0;

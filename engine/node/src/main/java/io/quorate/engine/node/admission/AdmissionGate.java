@@ -2,7 +2,7 @@ package io.quorate.engine.node.admission;
 
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.raft.ProposalTimeline;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
 import io.quorate.engine.state.command.Command;
@@ -13,13 +13,11 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.admission.AdmissionRequest;
 import io.quorate.spi.admission.AdmissionRequest.Keyspace;
 import io.quorate.spi.admission.Write;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The one path from the client APIs to the proposer. If admission plugins are enabled, a command
@@ -36,7 +34,7 @@ public final class AdmissionGate {
                 Command command, Caller caller, @Nullable ProposalTimeline timeline);
     }
 
-    private final StateMachine state;
+    private final StateReader state;
     private final EtcdMemberDetector etcdMembers;
     private final Supplier<CompletableFuture<Void>> readBarrier;
     private final Sink proposer;
@@ -44,7 +42,7 @@ public final class AdmissionGate {
 
     /** Creates a gate that passes on every command until it is {@linkplain #enable enabled}. */
     public AdmissionGate(
-            StateMachine state,
+            StateReader state,
             EtcdMemberDetector etcdMembers,
             Supplier<CompletableFuture<Void>> readBarrier,
             Sink proposer) {
@@ -133,7 +131,7 @@ public final class AdmissionGate {
 
     private void requirePermission(Command command, Caller caller) {
         AuthState auth = state.auth();
-        if (auth.enabled()) new CommandAuthorizer(auth, caller, state::leaseKeys).require(command);
+        if (auth.enabled()) new CommandAuthorizer(auth, caller, state.leases()::keys).require(command);
     }
 
     private void requireNoEtcdMember() {

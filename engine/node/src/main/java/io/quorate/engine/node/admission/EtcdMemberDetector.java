@@ -2,9 +2,8 @@ package io.quorate.engine.node.admission;
 
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.peer.PeerHttpClient;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Member;
-
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -20,7 +19,7 @@ public final class EtcdMemberDetector {
     static final int PROBE_INTERVAL_TICKS = 20;
 
     private final long memberId;
-    private final StateMachine state;
+    private final StateReader state;
     private final Probe probe;
     private final Executor executor;
     private final Set<Long> etcdIds = ConcurrentHashMap.newKeySet();
@@ -36,11 +35,11 @@ public final class EtcdMemberDetector {
 
     /** Creates a detector whose blocking requests run on the executor. */
     public EtcdMemberDetector(
-            long memberId, StateMachine state, PeerHttpClient client, Executor executor) {
+            long memberId, StateReader state, PeerHttpClient client, Executor executor) {
         this(memberId, state, peer -> lacksProtocolHeader(client, peer), executor);
     }
 
-    EtcdMemberDetector(long memberId, StateMachine state, Probe probe, Executor executor) {
+    EtcdMemberDetector(long memberId, StateReader state, Probe probe, Executor executor) {
         this.memberId = memberId;
         this.state = state;
         this.probe = probe;
@@ -57,7 +56,7 @@ public final class EtcdMemberDetector {
     /** Returns the ID of a current member that is known to run etcd. Does not block. */
     OptionalLong findEtcdMember() {
         if (etcdIds.isEmpty() || !state.protocol().isEtcdCompatible()) return OptionalLong.empty();
-        return state.members().stream().mapToLong(Member::id).filter(etcdIds::contains).findFirst();
+        return state.membership().members().stream().mapToLong(Member::id).filter(etcdIds::contains).findFirst();
     }
 
     /** Called at each Raft tick. */
@@ -65,7 +64,7 @@ public final class EtcdMemberDetector {
         if (!state.protocol().isEtcdCompatible()) {
             etcdIds.clear();
         } else if (ticks++ % PROBE_INTERVAL_TICKS == 0) {
-            for (Member peer : state.members()) {
+            for (Member peer : state.membership().members()) {
                 if (peer.id() != memberId && probedIds.add(peer.id())) {
                     executor.execute(() -> update(peer));
                 }

@@ -3,11 +3,11 @@ package io.quorate.engine.node.admission;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.admission.Write;
-
 import java.util.ArrayList;
 import java.util.List;
 
@@ -33,14 +33,14 @@ final class Writes {
         switch (command) {
             case Command.Put put ->
                     writes.add(
-                            put.ignoreValue()
-                                    ? Write.touch(put.key(), put.lease() != 0)
-                                    : Write.put(put.key(), put.value(), put.lease() != 0));
+                            put.request().getIgnoreValue()
+                                    ? Write.touch(put.key(), put.request().getLease() != 0)
+                                    : Write.put(put.key(), ZeroCopyBytes.of(put.request().getValue()), put.request().getLease() != 0));
             case Command.DeleteRange delete ->
                     writes.add(Write.delete(delete.key(), delete.rangeEnd()));
             case Command.Txn txn -> {
-                txn.success().forEach(this::add);
-                txn.failure().forEach(this::add);
+                txn.success().forEach(this::addWrite);
+                txn.failure().forEach(this::addWrite);
             }
             case Command.V2Write(V2Command change) -> add(change);
             // Revoking a lease only hastens its expiry, which cannot be refused.
@@ -48,14 +48,9 @@ final class Writes {
         }
     }
 
-    private void add(Command.Op op) {
-        switch (op) {
-            case Command.PutOp(var put) -> add(put);
-            case Command.DeleteRangeOp(var delete) -> add(delete);
-            case Command.TxnOp(var txn) -> add(txn);
-            case Command.RangeOp _, Command.EmptyOp _ -> {}
-        }
-    }
+    private void addWrite(Command.Op op) {
+ if (op instanceof Command write) add(write);
+ }
 
     private void add(V2Command command) {
         switch (command) {

@@ -3,7 +3,6 @@ package io.quorate.engine.node.apply;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.EntryDecoder;
@@ -23,7 +22,7 @@ import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.state.EtcdCompatibility;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
@@ -33,9 +32,6 @@ import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -48,6 +44,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop that applies committed entries to the state machine. It commits each batch before
@@ -67,7 +64,7 @@ public final class ApplyLoop implements EventLoop {
 
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> pendingWork = new ArrayDeque<>();
-    private final StateMachine state;
+    private final StateWriter state;
     private final EtcdCompatibility compatibility;
     private final PendingProposals proposals;
     private final Checkpointer checkpointer;
@@ -117,7 +114,7 @@ public final class ApplyLoop implements EventLoop {
      *     the disk full
      */
     public ApplyLoop(
-            StateMachine state,
+            StateWriter state,
             PendingProposals proposals,
             Checkpointer checkpointer,
             ApplyObserver observer,
@@ -201,7 +198,7 @@ public final class ApplyLoop implements EventLoop {
     }
 
     private boolean canCompact() {
-        return state.isCompactionPending()
+        return state.kv().isCompactionPending()
                 && (compactionUrgent || !compactionPaused)
                 && !commitDeferred;
     }
@@ -517,13 +514,12 @@ public final class ApplyLoop implements EventLoop {
         if (completion.rejection != null) {
             proposals.reject(completion.proposal, completion.rejection);
         } else if (completion.proposal.command()
-                        instanceof Command.Compact(var revision, var physical)
-                && physical) {
+                        instanceof Command.Compact(var compact) && compact.getPhysical()) {
             // A physical compaction completes when the records are deleted, which may take longer
             // than the request timeout.
             if (!proposals.detach(completion.proposal)) return;
             CompletableFuture<Result> future = completion.proposal.future();
-            state.whenCompacted(revision)
+            state.kv().whenCompacted(compact.getRevision())
                     .whenComplete((done, thrown) -> {
                         if (thrown == null) future.complete(completion.result);
                         else future.completeExceptionally(EtcdError.STOPPED.exception());

@@ -8,7 +8,7 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.raft.confchange.ConfChange;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -19,7 +19,6 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.CompactionReport;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.LogIdentity;
-
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -83,7 +82,7 @@ public final class ApplyObserver {
                 updateMetrics(txn, outcomes.iterator());
             }
             case Command.Compact compact -> {}
-            case Command.LeaseGrant grant -> metrics.leases.recordGrant(grant.ttl());
+            case Command.LeaseGrant grant -> metrics.leases.recordGrant(grant.request().getTTL());
             case Command.LeaseRevoke revoke -> metrics.leases.recordRevocation();
             case Command.LeaseCheckpoint checkpoint -> {}
             case Command.MemberAdd add -> {}
@@ -113,9 +112,9 @@ public final class ApplyObserver {
     }
 
     /** Reloads the gauges after a snapshot has replaced the state store. */
-    void onSnapshotApplied(StateMachine state) {
+    void onSnapshotApplied(StateReader state) {
         metrics.reloadStateGauges(identity.memberId(), state);
-        state.clusterVersion()
+        state.membership().clusterVersion()
                 .filter(version -> !version.equals(clusterVersion))
                 .ifPresent(this::onClusterVersionChanged);
     }
@@ -287,12 +286,12 @@ public final class ApplyObserver {
         for (Command.Op op : branch) {
             switch (op) {
                 case Command.RangeOp range -> metrics.ranges.increment();
-                case Command.PutOp(Command.Put put) -> {
+                case Command.Put put -> {
                     metrics.puts.increment();
                     recordPutBytes(put);
                 }
-                case Command.DeleteRangeOp delete -> metrics.deletes.increment();
-                case Command.TxnOp(Command.Txn inner) -> updateMetrics(inner, outcomes);
+                case Command.DeleteRange delete -> metrics.deletes.increment();
+                case Command.Txn inner -> updateMetrics(inner, outcomes);
                 case Command.EmptyOp empty -> {}
             }
         }
@@ -302,12 +301,12 @@ public final class ApplyObserver {
     private static void addOutcomes(Result.Txn result, List<Boolean> outcomes) {
         outcomes.add(result.succeeded());
         for (Result.OpResult op : result.results()) {
-            if (op instanceof Result.TxnOpResult(var nested)) addOutcomes(nested, outcomes);
+            if (op instanceof Result.Txn nested) addOutcomes(nested, outcomes);
         }
     }
 
     private void recordPutBytes(Command.Put put) {
-        metrics.putBytes.add(put.key().length + put.value().length);
+        metrics.putBytes.add(put.request().getKey().size() + put.request().getValue().size());
     }
 
     private void onClusterVersionChanged(String version) {

@@ -3,11 +3,10 @@ package io.quorate.engine.node.apply;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
-
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -99,7 +98,7 @@ public final class Checkpointer {
      * @param applyNanos the time that applying the entries took
      * @return false if the disk is full; nothing was committed, and the caller must {@link #retry}
      */
-    boolean commit(StateMachine state, int appliedEntries, long appliedBytes, long applyNanos) {
+    boolean commit(StateWriter state, int appliedEntries, long appliedBytes, long applyNanos) {
         entriesSinceCheckpoint += appliedEntries;
         bytesSinceCheckpoint += appliedBytes;
         applyNanosSinceCheckpoint += applyNanos;
@@ -115,7 +114,7 @@ public final class Checkpointer {
      *
      * @return false if the disk is full
      */
-    boolean commitLazily(StateMachine state) {
+    boolean commitLazily(StateWriter state) {
         return commit(state, false);
     }
 
@@ -125,7 +124,7 @@ public final class Checkpointer {
      *
      * @return false if the disk is still full
      */
-    boolean retry(StateMachine state) {
+    boolean retry(StateWriter state) {
         LogPosition position = state.applied();
         if (diskFull || !position.equals(lastDurablePosition) || state.uncommittedBytes() > 0) {
             return commit(state, !flushInProgress);
@@ -135,7 +134,7 @@ public final class Checkpointer {
         return true;
     }
 
-    private boolean commit(StateMachine state, boolean asCheckpoint) {
+    private boolean commit(StateWriter state, boolean asCheckpoint) {
         try {
             if (asCheckpoint) {
                 startFlush(state);
@@ -162,7 +161,7 @@ public final class Checkpointer {
         }
     }
 
-    private void startFlush(StateMachine state) {
+    private void startFlush(StateWriter state) {
         LogPosition position = state.applied();
         long start = nanoTime.getAsLong();
         var flushFuture = state.commit(Durability.SYNC);

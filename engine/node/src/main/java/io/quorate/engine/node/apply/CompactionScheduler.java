@@ -4,11 +4,10 @@ import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
 import io.quorate.engine.node.maintenance.BackendQuota;
 import io.quorate.engine.node.maintenance.SpacePressure;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.mvcc.CompactionReport;
-
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -30,7 +29,7 @@ public final class CompactionScheduler {
     /** Limits the time for which compaction delays entries under high pressure. */
     private static final long MAX_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final StateMachine state;
+    private final StateWriter state;
     private final PinTimeout pinTimeout;
     private final CompactionPacer pacer;
     private final BackendQuota quota;
@@ -48,7 +47,7 @@ public final class CompactionScheduler {
      * @param readCount supplies the number of reads that this member has served
      */
     public CompactionScheduler(
-            StateMachine state,
+            StateWriter state,
             CompactionThrottle throttle,
             BackendQuota quota,
             StateMemoryLimit stateMemory,
@@ -68,7 +67,7 @@ public final class CompactionScheduler {
 
     /** Returns whether a compaction is pending that can run and must not pause. */
     boolean isUrgent() {
-        return state.isCompactionPending()
+        return state.kv().isCompactionPending()
                 && !pinTimeout.isWaiting()
                 && pressure() != SpacePressure.NONE;
     }
@@ -97,7 +96,7 @@ public final class CompactionScheduler {
      * alarm, the state does not grow anyway.
      */
     boolean mustReclaimBefore(Command command) {
-        return state.isCompactionPending()
+        return state.kv().isCompactionPending()
                 && StateMemoryLimit.mayGrowState(command)
                 && pressure() == SpacePressure.CRITICAL
                 && state.alarms().stream().noneMatch(alarm -> alarm.type() == Alarm.NOSPACE);
@@ -136,10 +135,10 @@ public final class CompactionScheduler {
         long now = nanoTime.getAsLong();
         observer.onCompactionStep(now - start);
         scanning = report.isEmpty();
-        pacing = state.isCompactionPending();
+        pacing = state.kv().isCompactionPending();
         if (report.isPresent()) {
             observer.onCompacted(
-                    report.get(), now - scanStartNanos, state.sizeOnDisk(), state.sizeInUse());
+                    report.get(), now - scanStartNanos, state.storage().sizeOnDisk(), state.storage().sizeInUse());
             return 0;
         }
         long pauseNanos = pacer.endStep(now, now - start, behind);

@@ -6,7 +6,7 @@ import io.quorate.engine.node.membership.ForceNewCluster;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.state.EtcdCompatibility;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
@@ -15,7 +15,6 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
-
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -34,13 +33,13 @@ public final class LogReplayer {
      * @throws StorageException.CorruptionException if there is a gap between the state store and
      *     the log, or an entry is unknown to this release
      */
-    public static void replay(RaftLog log, StateMachine state, Predicate<Command> filter) {
+    public static void replay(RaftLog log, StateWriter state, Predicate<Command> filter) {
         replay(log, log.lastIndex(), state, filter);
     }
 
     /** Applies the remaining entries up to and including index {@code lastIndex}. */
     public static void replay(
-            RaftLog log, long lastIndex, StateMachine state, Predicate<Command> filter) {
+            RaftLog log, long lastIndex, StateWriter state, Predicate<Command> filter) {
         long nextIndex = requireFirstUnappliedIndex(log, state);
         while (nextIndex <= lastIndex) {
             for (LogEntry entry : log.read(nextIndex, lastIndex + 1, MAX_READ_BYTES)) {
@@ -52,7 +51,7 @@ public final class LogReplayer {
         state.commit(Durability.SYNC).join();
     }
 
-    private static long requireFirstUnappliedIndex(RaftLog log, StateMachine state) {
+    private static long requireFirstUnappliedIndex(RaftLog log, StateWriter state) {
         long nextIndex = state.applied().index() + 1;
         if (nextIndex > log.baseIndex()) return nextIndex;
         throw new StorageException.CorruptionException(
@@ -67,7 +66,7 @@ public final class LogReplayer {
      *
      * @throws StorageException.CorruptionException as for {@link #replay}
      */
-    public static List<Member> membersAfterReplay(RaftLog log, StateMachine state) {
+    public static List<Member> membersAfterReplay(RaftLog log, StateWriter state) {
         requireFirstUnappliedIndex(log, state);
         return List.copyOf(ForceNewCluster.membersAfterReplay(log, state).values());
     }
@@ -78,11 +77,11 @@ public final class LogReplayer {
      *
      * @throws StorageException.CorruptionException if the entry is unknown to this release
      */
-    public static void apply(LogEntry entry, StateMachine state) {
+    public static void apply(LogEntry entry, StateWriter state) {
         apply(entry, state, command -> true);
     }
 
-    private static void apply(LogEntry entry, StateMachine state, Predicate<Command> filter) {
+    private static void apply(LogEntry entry, StateWriter state, Predicate<Command> filter) {
         applyInMemory(entry, state, filter);
         if (state.uncommittedHeapBytes() > MAX_UNCOMMITTED_BYTES) {
             state.commit(Durability.LAZY).join();
@@ -90,7 +89,7 @@ public final class LogReplayer {
     }
 
     private static void applyInMemory(
-            LogEntry logEntry, StateMachine state, Predicate<Command> filter) {
+            LogEntry logEntry, StateWriter state, Predicate<Command> filter) {
         LogPosition position = new LogPosition(logEntry.index(), logEntry.term());
         EntryType type = EntryType.values()[logEntry.type()];
         Entry entry = new Entry(logEntry.term(), logEntry.index(), type, logEntry.data());

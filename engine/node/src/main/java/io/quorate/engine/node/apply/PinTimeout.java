@@ -1,7 +1,6 @@
 package io.quorate.engine.node.apply;
 
-import io.quorate.engine.state.StateMachine;
-
+import io.quorate.engine.state.StateWriter;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -24,7 +23,7 @@ final class PinTimeout {
     /** Not zero, because a large deletion and a compaction are how a full member recovers. */
     private static final long MAX_URGENT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final StateMachine state;
+    private final StateWriter state;
     private boolean waiting;
     private long waitStart;
 
@@ -33,7 +32,7 @@ final class PinTimeout {
 
     private long nextIdleCheck;
 
-    PinTimeout(StateMachine state) {
+    PinTimeout(StateWriter state) {
         this.state = state;
     }
 
@@ -52,9 +51,9 @@ final class PinTimeout {
             waiting = false;
             return false;
         }
-        if (!waiting || oldestRevision != state.pins().oldestRevision()) {
+        if (!waiting || oldestRevision != state.kv().pins().oldestRevision()) {
             waiting = true;
-            oldestRevision = state.pins().oldestRevision();
+            oldestRevision = state.kv().pins().oldestRevision();
             waitStart = now;
             nextIdleCheck = now;
         }

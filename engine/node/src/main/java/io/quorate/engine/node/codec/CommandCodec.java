@@ -1,28 +1,27 @@
 package io.quorate.engine.node.codec;
 
+import static io.quorate.engine.state.model.UnknownFields.discard;
 import static java.util.Objects.requireNonNull;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
-
 import io.quorate.api.proto.AlarmRequest;
-import io.quorate.api.proto.CompactionRequest;
-import io.quorate.api.proto.DeleteRangeRequest;
-import io.quorate.api.proto.LeaseCheckpoint;
-import io.quorate.api.proto.LeaseCheckpointRequest;
-import io.quorate.api.proto.LeaseGrantRequest;
-import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.AuthDisableRequest;
+import io.quorate.api.proto.AuthEnableRequest;
+import io.quorate.api.proto.AuthRoleListRequest;
+import io.quorate.api.proto.AuthStatusRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
+import io.quorate.api.proto.AuthUserListRequest;
+import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.ParsedSize;
-import io.quorate.api.proto.PutRequest;
-import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.internal.InternalAuthenticateRequest;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.api.proto.internal.RequestHeader;
 import io.quorate.api.proto.membership.Attributes;
@@ -37,17 +36,15 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes commands as log entry data in etcd's {@code InternalRaftRequest} format, so that etcd's
@@ -55,10 +52,7 @@ import java.util.OptionalInt;
  * MembershipChangeCodec}.
  */
 public final class CommandCodec {
-    private static final RangeQuery.Order[] ORDERS = RangeQuery.Order.values();
-    private static final RangeQuery.SortTarget[] SORT_TARGETS = RangeQuery.SortTarget.values();
-    private static final Command.Target[] TARGETS = Command.Target.values();
-    private static final Command.CompareResult[] COMPARE_RESULTS = Command.CompareResult.values();
+    
 
     /**
      * Maximum nesting of protobuf messages in an entry; a nested transaction takes two levels.
@@ -115,7 +109,7 @@ public final class CommandCodec {
         }
     }
 
-    /** Encodes a command as entry data. */
+    /** Encodes a command as entry data, without the unknown fields of its messages. */
     public static byte[] encode(long requestId, Command command, Caller caller) {
         InternalRaftRequest.Builder request =
                 InternalRaftRequest.newBuilder()
@@ -125,20 +119,13 @@ public final class CommandCodec {
                                         .setUsername(caller.user())
                                         .setAuthRevision(caller.authRevision()));
         switch (command) {
-            case Command.Put put -> request.setPut(encode(put));
-            case Command.DeleteRange delete -> request.setDeleteRange(encode(delete));
+            case Command.Put(var put) -> request.setPut(discard(put));
+            case Command.DeleteRange(var delete) -> request.setDeleteRange(discard(delete));
             case Command.Txn txn -> request.setTxn(encode(txn));
-            case Command.Compact(long revision, boolean physical) ->
-                    request.setCompaction(
-                            CompactionRequest.newBuilder()
-                                    .setRevision(revision)
-                                    .setPhysical(physical));
-            case Command.LeaseGrant(long id, long ttl) ->
-                    request.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl));
-            case Command.LeaseRevoke(long id) ->
-                    request.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id));
-            case Command.LeaseCheckpoint(var checkpoints) ->
-                    request.setLeaseCheckpoint(encode(checkpoints));
+            case Command.Compact(var compact) -> request.setCompaction(discard(compact));
+            case Command.LeaseGrant(var grant) -> request.setLeaseGrant(discard(grant));
+            case Command.LeaseRevoke(var revoke) -> request.setLeaseRevoke(discard(revoke));
+            case Command.LeaseCheckpoint(var checkpoint) -> request.setLeaseCheckpoint(checkpoint);
             case Command.MemberAttributes(var id, var name, var clientUrls) ->
                     request.setClusterMemberAttrSet(
                             ClusterMemberAttrSetRequest.newBuilder()
@@ -158,7 +145,7 @@ public final class CommandCodec {
                                     .setEnabled(info.enabled())
                                     .setVer(info.targetVersion()));
             case Command.V2Write(V2Command change) -> request.setV2(V2CommandCodec.encode(change));
-            case AuthCommand auth -> AuthCommandCodec.encode(auth, request);
+            case AuthCommand auth -> encode(auth, request);
             case Command.MemberAdd add -> throw unexpectedMembershipChange(add);
             case Command.MemberRemove remove -> throw unexpectedMembershipChange(remove);
             case Command.MemberUpdate update -> throw unexpectedMembershipChange(update);
@@ -168,10 +155,38 @@ public final class CommandCodec {
         if (command instanceof Command.ClusterVersion(var _, OptionalInt protocolVersion)
                 && protocolVersion.isPresent()) {
             return withRequiredProtocol(
-                    data, Math.max(ClusterProtocol.NEGOTIATED, protocolVersion.getAsInt()));
+                    data, Math.max(ClusterProtocol.NATIVE, protocolVersion.getAsInt()));
         }
         return ExternalUserCodec.addTo(data, command, caller);
     }
+
+    private static void encode(AuthCommand command, InternalRaftRequest.Builder request) {
+ switch (command) {
+case AuthCommand.Enable _ -> request.setAuthEnable(AuthEnableRequest.getDefaultInstance());
+case AuthCommand.Disable _ -> request.setAuthDisable(AuthDisableRequest.getDefaultInstance());
+case AuthCommand.Status _ -> request.setAuthStatus(AuthStatusRequest.getDefaultInstance());
+case AuthCommand.UserList _ -> request.setAuthUserList(AuthUserListRequest.getDefaultInstance());
+case AuthCommand.RoleList _ -> request.setAuthRoleList(AuthRoleListRequest.getDefaultInstance());
+case AuthCommand.Authenticate(var user, var prefix) -> request.setAuthenticate(InternalAuthenticateRequest.newBuilder().setName(user).setSimpleToken(prefix));
+// ExternalUserCodec encodes the other components.
+case AuthCommand.ExternalLogin login -> encode(new AuthCommand.Authenticate(login.user(), login.tokenPrefix()), request);
+case AuthCommand.UserDelete(var message) -> request.setAuthUserDelete(discard(message));
+case AuthCommand.UserGrantRole(var message) -> request.setAuthUserGrantRole(discard(message));
+case AuthCommand.UserRevokeRole(var message) -> request.setAuthUserRevokeRole(discard(message));
+case AuthCommand.UserGet(var message) -> request.setAuthUserGet(discard(message));
+case AuthCommand.UserAdd(var message) -> request.setAuthUserAdd(discard(message));
+case AuthCommand.UserChangePassword(var message) -> request.setAuthUserChangePassword(discard(message));
+case AuthCommand.RoleAdd(var message) -> request.setAuthRoleAdd(discard(message));
+case AuthCommand.RoleDelete(var message) -> request.setAuthRoleDelete(discard(message));
+case AuthCommand.RoleGet(var message) -> request.setAuthRoleGet(discard(message));
+case AuthCommand.RoleRevokePermission(var message) -> request.setAuthRoleRevokePermission(discard(message));
+case AuthCommand.RoleGrantPermission(var message) -> {
+ var grant = discard(message).toBuilder();
+ if (message.hasPerm()) grant.setPerm(discard(message.getPerm()));
+ request.setAuthRoleGrantPermission(grant);
+}
+}
+}
 
     /** Returns entry data that requires at least a cluster protocol version, from 1 to 127. */
     public static byte[] withRequiredProtocol(byte[] data, int version) {
@@ -217,7 +232,9 @@ public final class CommandCodec {
         if (version < 0 || version > ClusterProtocol.LATEST) {
             throw new UnsupportedEntryException("the cluster protocol version " + version);
         }
-        return new Command.ClusterVersion(request.getVer(), OptionalInt.of((int) version));
+        // A log can have passed through version 2, all of whose entries have the same effect at 3.
+        int supported = version == ClusterProtocol.ETCD ? ClusterProtocol.ETCD : Math.max((int) version, ClusterProtocol.NATIVE);
+        return new Command.ClusterVersion(request.getVer(), OptionalInt.of(supported));
     }
 
     private static IllegalArgumentException unexpectedMembershipChange(Command change) {
@@ -388,8 +405,8 @@ public final class CommandCodec {
 
     private static InternalRaftRequest parse(Parser<InternalRaftRequest> parser, byte[] data)
             throws InvalidProtocolBufferException {
-        // Keys and values are copied when the request is converted, so the parser need not copy.
-        CodedInputStream in = wrap(data).newCodedInput();
+        // Values stay in the entry, which is never modified, until they are copied to their records.
+ CodedInputStream in = ZeroCopyBytes.of(data).newCodedInput();
         in.enableAliasing(true);
         in.setRecursionLimit(MAX_MESSAGE_DEPTH);
         InternalRaftRequest request = parser.parseFrom(in);
@@ -400,13 +417,33 @@ public final class CommandCodec {
     private static Request toRequest(InternalRaftRequest request, boolean mixedCluster)
             throws InvalidProtocolBufferException {
         if (isReadOnly(request)) return Request.NO_OP;
-        if (mixedCluster) AuthCommandCodec.requireHashedPassword(request);
+        if (mixedCluster) requireHashedPassword(request);
         RequestHeader header = request.getHeader();
         Caller caller =
                 header.getAuthRevision() == 0 && header.getUsername().isEmpty()
                         ? Caller.ANONYMOUS
                         : new Caller(header.getUsername(), header.getAuthRevision());
         return new Request(decodeCommand(request), caller);
+    }
+
+    /**
+     * Rejects a request with a plaintext password. etcd 3.4 replicated passwords in plaintext, and
+     * each member hashed them itself.
+     *
+     * @throws UnsupportedEntryException if the request has a plaintext password
+     */
+    private static void requireHashedPassword(InternalRaftRequest request) {
+        AuthUserAddRequest add = request.getAuthUserAdd();
+        AuthUserChangePasswordRequest change = request.getAuthUserChangePassword();
+        boolean addsPlaintextPassword =
+                !add.getPassword().isEmpty()
+                        && add.getHashedPassword().isEmpty()
+                        && !add.getOptions().getNoPassword();
+        boolean changesPlaintextPassword =
+                !change.getPassword().isEmpty() && change.getHashedPassword().isEmpty();
+        if (addsPlaintextPassword || changesPlaintextPassword) {
+            throw new UnsupportedEntryException("plaintext password as replicated by etcd 3.4");
+        }
     }
 
     private static boolean isReadOnly(InternalRaftRequest request) {
@@ -418,30 +455,14 @@ public final class CommandCodec {
 
     private static Command decodeCommand(InternalRaftRequest request)
             throws InvalidProtocolBufferException {
-        if (request.hasPut()) {
-            return decode(request.getPut());
-        }
-        if (request.hasDeleteRange()) {
-            return decode(request.getDeleteRange());
-        }
-        if (request.hasTxn()) {
-            return decode(request.getTxn());
-        }
-        if (request.hasCompaction()) {
-            CompactionRequest compaction = request.getCompaction();
-            return new Command.Compact(compaction.getRevision(), compaction.getPhysical());
-        }
-        if (request.hasLeaseGrant()) {
-            LeaseGrantRequest grant = request.getLeaseGrant();
-            return new Command.LeaseGrant(grant.getID(), grant.getTTL());
-        }
-        if (request.hasLeaseRevoke()) {
-            return new Command.LeaseRevoke(request.getLeaseRevoke().getID());
-        }
-        if (request.hasLeaseCheckpoint()) {
-            return decode(request.getLeaseCheckpoint());
-        }
-        if (request.hasClusterMemberAttrSet()) {
+        if (request.hasPut()) return new Command.Put(request.getPut());
+if (request.hasDeleteRange()) return new Command.DeleteRange(request.getDeleteRange());
+if (request.hasTxn()) return new Command.Txn(request.getTxn());
+if (request.hasCompaction()) return new Command.Compact(request.getCompaction());
+if (request.hasLeaseGrant()) return new Command.LeaseGrant(request.getLeaseGrant());
+if (request.hasLeaseRevoke()) return new Command.LeaseRevoke(request.getLeaseRevoke());
+if (request.hasLeaseCheckpoint()) return new Command.LeaseCheckpoint(request.getLeaseCheckpoint());
+if (request.hasClusterMemberAttrSet()) {
             ClusterMemberAttrSetRequest setRequest = request.getClusterMemberAttrSet();
             Attributes attributes = setRequest.getMemberAttributes();
             return new Command.MemberAttributes(
@@ -463,10 +484,8 @@ public final class CommandCodec {
         if (request.hasV2()) {
             return new Command.V2Write(V2CommandCodec.decode(request.getV2()));
         }
-        Optional<AuthCommand> auth = AuthCommandCodec.decode(request);
-        if (auth.isPresent()) {
-            return auth.get();
-        }
+        AuthCommand auth = decodeAuth(request);
+ if (auth != null) return auth;
         if (request.toBuilder().clearID().clearHeader().build().getSerializedSize() == 0) {
             throw new InvalidProtocolBufferException("the request has no operation");
         }
@@ -477,7 +496,32 @@ public final class CommandCodec {
                         + request.getUnknownFields().asMap().keySet());
     }
 
-    private static AlarmRequest encode(AlarmRequest.AlarmAction action, Alarm alarm) {
+    /** Returns the auth command in a request, or null if it holds another kind of command. */
+ private static @Nullable AuthCommand decodeAuth(InternalRaftRequest request) {
+ if (request.hasAuthenticate()) {
+ InternalAuthenticateRequest login = request.getAuthenticate();
+ return new AuthCommand.Authenticate(login.getName(), login.getSimpleToken());
+ }
+if (request.hasAuthEnable()) return new AuthCommand.Enable();
+if (request.hasAuthDisable()) return new AuthCommand.Disable();
+if (request.hasAuthStatus()) return new AuthCommand.Status();
+if (request.hasAuthUserAdd()) return new AuthCommand.UserAdd(request.getAuthUserAdd());
+if (request.hasAuthUserDelete()) return new AuthCommand.UserDelete(request.getAuthUserDelete());
+if (request.hasAuthUserChangePassword()) return new AuthCommand.UserChangePassword(request.getAuthUserChangePassword());
+if (request.hasAuthUserGrantRole()) return new AuthCommand.UserGrantRole(request.getAuthUserGrantRole());
+if (request.hasAuthUserRevokeRole()) return new AuthCommand.UserRevokeRole(request.getAuthUserRevokeRole());
+if (request.hasAuthUserGet()) return new AuthCommand.UserGet(request.getAuthUserGet());
+if (request.hasAuthUserList()) return new AuthCommand.UserList();
+if (request.hasAuthRoleAdd()) return new AuthCommand.RoleAdd(request.getAuthRoleAdd());
+if (request.hasAuthRoleDelete()) return new AuthCommand.RoleDelete(request.getAuthRoleDelete());
+if (request.hasAuthRoleGrantPermission()) return new AuthCommand.RoleGrantPermission(request.getAuthRoleGrantPermission());
+if (request.hasAuthRoleRevokePermission()) return new AuthCommand.RoleRevokePermission(request.getAuthRoleRevokePermission());
+if (request.hasAuthRoleGet()) return new AuthCommand.RoleGet(request.getAuthRoleGet());
+if (request.hasAuthRoleList()) return new AuthCommand.RoleList();
+return null;
+}
+
+ private static AlarmRequest encode(AlarmRequest.AlarmAction action, Alarm alarm) {
         return AlarmRequest.newBuilder()
                 .setAction(action)
                 .setMemberID(alarm.memberId())
@@ -492,66 +536,16 @@ public final class CommandCodec {
                 : new Command.ClearAlarm(alarm);
     }
 
-    private static LeaseCheckpointRequest encode(List<Command.Checkpoint> checkpoints) {
-        LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
-        for (Command.Checkpoint checkpoint : checkpoints) {
-            request.addCheckpoints(
-                    LeaseCheckpoint.newBuilder()
-                            .setID(checkpoint.id())
-                            .setRemainingTTL(checkpoint.remainingTtl()));
-        }
-        return request.build();
-    }
 
-    private static Command.LeaseCheckpoint decode(LeaseCheckpointRequest request) {
-        return new Command.LeaseCheckpoint(
-                request.getCheckpointsList().stream()
-                        .map(checkpoint ->
-                                new Command.Checkpoint(
-                                        checkpoint.getID(), checkpoint.getRemainingTTL()))
-                        .toList());
-    }
 
-    private static PutRequest encode(Command.Put put) {
-        return PutRequest.newBuilder()
-                .setKey(wrap(put.key()))
-                .setValue(wrap(put.value()))
-                .setLease(put.lease())
-                .setPrevKv(put.prevKv())
-                .setIgnoreValue(put.ignoreValue())
-                .setIgnoreLease(put.ignoreLease())
-                .build();
-    }
 
-    private static Command.Put decode(PutRequest put) {
-        return new Command.Put(
-                put.getKey().toByteArray(),
-                put.getValue().toByteArray(),
-                put.getLease(),
-                put.getPrevKv(),
-                put.getIgnoreValue(),
-                put.getIgnoreLease());
-    }
 
-    private static DeleteRangeRequest encode(Command.DeleteRange delete) {
-        return DeleteRangeRequest.newBuilder()
-                .setKey(wrap(delete.key()))
-                .setRangeEnd(wrap(delete.rangeEnd()))
-                .setPrevKv(delete.prevKv())
-                .build();
-    }
 
-    private static Command.DeleteRange decode(DeleteRangeRequest delete) {
-        return new Command.DeleteRange(
-                delete.getKey().toByteArray(),
-                delete.getRangeEnd().toByteArray(),
-                delete.getPrevKv());
-    }
 
     private static TxnRequest encode(Command.Txn txn) {
         TxnRequest.Builder request = TxnRequest.newBuilder();
-        for (Command.Compare compare : txn.compares()) {
-            request.addCompare(encode(compare));
+        for (Compare compare : txn.compares()) {
+            request.addCompare(discard(compare));
         }
         for (Command.Op op : txn.success()) {
             request.addSuccess(encode(op));
@@ -562,140 +556,24 @@ public final class CommandCodec {
         return request.build();
     }
 
-    private static Command.Txn decode(TxnRequest txn) {
-        return new Command.Txn(
-                txn.getCompareList().stream().map(CommandCodec::decode).toList(),
-                txn.getSuccessList().stream().map(CommandCodec::decode).toList(),
-                txn.getFailureList().stream().map(CommandCodec::decode).toList());
-    }
 
     private static RequestOp encode(Command.Op op) {
         RequestOp.Builder request = RequestOp.newBuilder();
         switch (op) {
-            case Command.RangeOp(RangeQuery query) -> request.setRequestRange(encode(query));
-            case Command.PutOp(Command.Put put) -> request.setRequestPut(encode(put));
-            case Command.DeleteRangeOp(Command.DeleteRange delete) ->
-                    request.setRequestDeleteRange(encode(delete));
-            case Command.TxnOp(Command.Txn txn) -> request.setRequestTxn(encode(txn));
+            case Command.RangeOp(RangeQuery query) -> request.setRequestRange(query.request());
+ case Command.Put(var put) -> request.setRequestPut(discard(put));
+ case Command.DeleteRange(var delete) -> request.setRequestDeleteRange(discard(delete));
+ case Command.Txn txn -> request.setRequestTxn(encode(txn));
             case Command.EmptyOp empty -> {}
         }
         return request.build();
     }
 
-    static Command.Op decode(RequestOp op) {
-        return switch (op.getRequestCase()) {
-            case REQUEST_RANGE -> new Command.RangeOp(decode(op.getRequestRange()));
-            case REQUEST_PUT -> new Command.PutOp(decode(op.getRequestPut()));
-            case REQUEST_DELETE_RANGE ->
-                    new Command.DeleteRangeOp(decode(op.getRequestDeleteRange()));
-            case REQUEST_TXN -> new Command.TxnOp(decode(op.getRequestTxn()));
-            case REQUEST_NOT_SET -> new Command.EmptyOp();
-        };
-    }
 
-    private static io.quorate.api.proto.Compare encode(Command.Compare compare) {
-        io.quorate.api.proto.Compare.Builder request =
-                io.quorate.api.proto.Compare.newBuilder()
-                        .setKey(wrap(compare.key()))
-                        .setRangeEnd(wrap(compare.rangeEnd()))
-                        .setTargetValue(compare.target().ordinal())
-                        .setResultValue(compare.result().ordinal());
-        switch (compare.target()) {
-            case VERSION -> request.setVersion(compare.numericValue());
-            case CREATE -> request.setCreateRevision(compare.numericValue());
-            case MOD -> request.setModRevision(compare.numericValue());
-            case VALUE -> request.setValue(wrap(compare.value()));
-            case LEASE -> request.setLease(compare.numericValue());
-        }
-        return request.build();
-    }
 
-    static Command.Compare decode(io.quorate.api.proto.Compare compare) {
-        Command.Target target = byOrdinal(TARGETS, compare.getTargetValue());
-        Command.CompareResult relation = byOrdinal(COMPARE_RESULTS, compare.getResultValue());
-        if (target == null || relation == null) {
-            return emulateUnknownCompare(compare, target, relation);
-        }
-        long numericValue =
-                switch (target) {
-                    case VERSION -> compare.getVersion();
-                    case CREATE -> compare.getCreateRevision();
-                    case MOD -> compare.getModRevision();
-                    case VALUE -> 0;
-                    case LEASE -> compare.getLease();
-                };
-        return new Command.Compare(
-                compare.getKey().toByteArray(),
-                compare.getRangeEnd().toByteArray(),
-                target,
-                relation,
-                numericValue,
-                compare.getValue().toByteArray());
-    }
 
-    /**
-     * Converts a comparison with an unknown target or relation into one with the same result as in
-     * etcd. Quorate's API rejects such comparisons, but etcd replicates them, and a client of an
-     * etcd member must not be able to stop Quorate members.
-     */
-    private static Command.Compare emulateUnknownCompare(
-            io.quorate.api.proto.Compare compare,
-            Command.@Nullable Target target,
-            Command.@Nullable CompareResult relation) {
-        boolean succeeds = relation == null || relation == Command.CompareResult.EQUAL;
-        // Versions are never negative, and only an existing key has a value to compare.
-        return new Command.Compare(
-                compare.getKey().toByteArray(),
-                compare.getRangeEnd().toByteArray(),
-                Command.Target.VERSION,
-                succeeds ? Command.CompareResult.GREATER : Command.CompareResult.LESS,
-                target == Command.Target.VALUE ? 0 : -1,
-                new byte[0]);
-    }
 
-    private static RangeRequest encode(RangeQuery query) {
-        return RangeRequest.newBuilder()
-                .setKey(wrap(query.key()))
-                .setRangeEnd(wrap(query.rangeEnd()))
-                .setLimit(query.limit())
-                .setRevision(query.revision())
-                .setSortOrderValue(query.order().ordinal())
-                .setSortTargetValue(query.sortTarget().ordinal())
-                .setKeysOnly(query.keysOnly())
-                .setCountOnly(query.countOnly())
-                .setMinModRevision(query.minModRevision())
-                .setMaxModRevision(query.maxModRevision())
-                .setMinCreateRevision(query.minCreateRevision())
-                .setMaxCreateRevision(query.maxCreateRevision())
-                .build();
-    }
 
-    private static RangeQuery decode(RangeRequest range) {
-        return new RangeQuery(
-                range.getKey().toByteArray(),
-                range.getRangeEnd().toByteArray(),
-                range.getLimit(),
-                range.getRevision(),
-                Objects.requireNonNullElse(
-                        byOrdinal(ORDERS, range.getSortOrderValue()), RangeQuery.Order.NONE),
-                Objects.requireNonNullElse(
-                        byOrdinal(SORT_TARGETS, range.getSortTargetValue()),
-                        RangeQuery.SortTarget.KEY),
-                range.getKeysOnly(),
-                range.getCountOnly(),
-                range.getMinModRevision(),
-                range.getMaxModRevision(),
-                range.getMinCreateRevision(),
-                range.getMaxCreateRevision());
-    }
 
-    /** Returns the constant with an ordinal, or null if there is none. */
-    private static <E> @Nullable E byOrdinal(E[] values, int ordinal) {
-        return ordinal < 0 || ordinal >= values.length ? null : values[ordinal];
-    }
 
-    /** Wraps the array without copying; commands and encoded entries are never modified. */
-    private static ByteString wrap(byte[] array) {
-        return UnsafeByteOperations.unsafeWrap(array);
-    }
 }

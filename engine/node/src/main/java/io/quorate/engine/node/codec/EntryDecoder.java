@@ -3,12 +3,11 @@ package io.quorate.engine.node.codec;
 import static java.lang.System.Logger.Level.WARNING;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.spi.storage.StorageException;
@@ -32,7 +31,7 @@ public final class EntryDecoder {
      * @return a no-op request if the entry is empty, read-only or malformed
      * @throws StorageException.CorruptionException if the member must stop before this entry
      */
-    public static CommandCodec.Request decode(Entry entry, StateMachine state) {
+    public static CommandCodec.Request decode(Entry entry, StateReader state) {
         if (entry.type() != EntryType.NORMAL) {
             try {
                 return new CommandCodec.Request(
@@ -59,7 +58,7 @@ public final class EntryDecoder {
      * @throws StorageException.CorruptionException if a member record in the data is malformed
      * @throws IllegalArgumentException if this release does not know the request
      */
-    public static CommandCodec.Request parse(byte[] data, StateMachine state)
+    public static CommandCodec.Request parse(byte[] data, StateReader state)
             throws InvalidProtocolBufferException {
         if (!state.protocol().isEtcdCompatible()) return CommandCodec.decode(data);
         try {
@@ -72,15 +71,15 @@ public final class EntryDecoder {
 
     /**
      * Returns whether an entry was proposed at a higher protocol version than the one at which it
-     * is applied. Such an entry must be passed to {@link StateMachine#skipIncompatible}.
+     * is applied. Such an entry must be passed to {@code StateWriter.skipIncompatible}.
      */
-    public static boolean isIncompatible(Entry entry, Command command, StateMachine state) {
+    public static boolean isIncompatible(Entry entry, Command command, StateReader state) {
         return CommandCodec.requiredProtocol(entry.data()) > state.protocol().version()
                 && !(command instanceof Command.ClusterVersion);
     }
 
     private static CommandCodec.Request handleMalformed(
-            Entry entry, StateMachine state, Exception e) {
+            Entry entry, StateReader state, Exception e) {
         if (state.protocol().isEtcdCompatible()) throw unsupportedEntryError(entry, e);
         LOG.log(
                 WARNING,

@@ -1,39 +1,35 @@
 package io.quorate.engine.node.codec;
 
 import com.google.protobuf.ByteString;
-
 import io.quorate.engine.raft.protocol.Message;
 
 /**
  * A Raft message with Quorate's extensions to etcd's wire format (ADR 24).
  *
- * @param restricted whether the message is encoded with a type that etcd and builds without version
- *     negotiation discard
- * @param version the cluster protocol version that the sender has applied, or {@link #NO_VERSION}
- * @param requestedVersion the version that the sender requests, or {@link #NO_VERSION}
+ * @param restricted whether the message is encoded with a type that etcd discards
+ * @param requestedVersion the cluster protocol version that the sender requests, or {@link #NO_VERSION}
  * @param identity the cluster identity that the sender knows (ADR 41), or no bytes
  */
 public record Envelope(
         Message message,
         boolean restricted,
-        int version,
         int requestedVersion,
         ByteString identity) {
     /** Denotes an absent version field. */
     public static final int NO_VERSION = -1;
 
     /** Creates an envelope without an identity. */
-    public Envelope(Message message, boolean restricted, int version, int requestedVersion) {
-        this(message, restricted, version, requestedVersion, ByteString.EMPTY);
+    public Envelope(Message message, boolean restricted, int requestedVersion) {
+        this(message, restricted, requestedVersion, ByteString.EMPTY);
     }
 
-    /** Returns an envelope without version fields. */
+    /** Returns an envelope without a requested version. */
     public static Envelope of(Message message, boolean restricted) {
-        return new Envelope(message, restricted, NO_VERSION, NO_VERSION);
+        return new Envelope(message, restricted, NO_VERSION);
     }
 
     /** Returns a copy with another {@link #identity}. */
     public Envelope withIdentity(ByteString newIdentity) {
-        return new Envelope(message, restricted, version, requestedVersion, newIdentity);
+        return new Envelope(message, restricted, requestedVersion, newIdentity);
     }
 }

@@ -3,13 +3,11 @@ package io.quorate.engine.node.codec;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.quorate.engine.node.codec.CommandCodec.Request;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Caller;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +44,7 @@ final class ExternalUserCodec {
                         ? login.roles()
                         : caller.externalRoles();
         if (roles.isEmpty()) return data;
-        int version = ClusterProtocol.EXTERNAL_USERS;
+        int version = ClusterProtocol.NATIVE;
         int size = CodedOutputStream.computeUInt32Size(PROTOCOL_FIELD, version) + data.length;
         for (String role : roles) size += CodedOutputStream.computeStringSize(ROLE_FIELD, role);
         if (command instanceof AuthCommand.ExternalLogin login) {
@@ -79,7 +77,7 @@ final class ExternalUserCodec {
      * @throws InvalidProtocolBufferException if the fields are malformed
      */
     static Request complete(Request request, byte[] data) throws InvalidProtocolBufferException {
-        if (CommandCodec.requiredProtocol(data) < ClusterProtocol.EXTERNAL_USERS) return request;
+        if (CommandCodec.requiredProtocol(data) < ClusterProtocol.NATIVE) return request;
         try {
             CodedInputStream in = CodedInputStream.newInstance(data);
             in.skipField(in.readTag());

@@ -1,7 +1,6 @@
 package io.quorate.engine.node.codec;
 
 import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
-
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.CodedInputStream;
@@ -11,12 +10,10 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
-
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.state.command.Command;
-
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.AbstractList;
@@ -130,8 +127,8 @@ final class LazyTxnDecoder {
         return in;
     }
 
-    private static Command.Compare decodeCompare(byte[] data, int offset) throws IOException {
-        return CommandCodec.decode(COMPARE_PARSER.parseFrom(open(data, offset)));
+    private static Compare decodeCompare(byte[] data, int offset) throws IOException {
+        return COMPARE_PARSER.parseFrom(open(data, offset));
     }
 
     /**
@@ -158,10 +155,10 @@ final class LazyTxnDecoder {
                 isTxn = false;
             }
         }
-        if (isTxn) return new Command.TxnOp(requireNonNull(nested).build());
+        if (isTxn) return requireNonNull(nested).build();
         CodedInputStream rest = CodedInputStream.newInstance(otherFields.toByteArray());
         rest.setRecursionLimit(CommandCodec.MAX_MESSAGE_DEPTH);
-        return CommandCodec.decode(OP_PARSER.parseFrom(rest));
+        return Command.Op.of(OP_PARSER.parseFrom(rest));
     }
 
     private static <T> List<T> lazyList(

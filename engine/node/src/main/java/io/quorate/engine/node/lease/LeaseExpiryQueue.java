@@ -1,11 +1,8 @@
 package io.quorate.engine.node.lease;
 
-import io.quorate.engine.state.StateMachine;
-import io.quorate.engine.state.command.Command;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -14,6 +11,7 @@ import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the deadlines of all leases during one term of leadership. It is discarded when leadership
@@ -39,7 +37,7 @@ final class LeaseExpiryQueue {
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final long term;
-    private final StateMachine state;
+    private final StateReader state;
     private final long checkpointIntervalNanos;
     private final Map<Long, LeaseTimer> timers = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> closeFuture = new CompletableFuture<>();
@@ -55,7 +53,7 @@ final class LeaseExpiryQueue {
      *
      * @param checkpointIntervalNanos the checkpoint interval, or 0 to disable checkpoints
      */
-    LeaseExpiryQueue(long term, StateMachine state, long checkpointIntervalNanos) {
+    LeaseExpiryQueue(long term, StateReader state, long checkpointIntervalNanos) {
         this.term = term;
         this.state = state;
         this.checkpointIntervalNanos = checkpointIntervalNanos;
@@ -83,7 +81,7 @@ final class LeaseExpiryQueue {
      * TTL, plus one election timeout for the time without a leader.
      */
     void loadLeases(long now, long electionTimeoutNanos) {
-        List<Lease> leases = state.leases();
+        List<Lease> leases = state.leases().all();
         leases.sort(Comparator.comparingLong(Lease::effectiveTtl));
         long[] deadlines = new long[leases.size()];
         for (int i = 0; i < deadlines.length; i++) {
@@ -102,7 +100,7 @@ final class LeaseExpiryQueue {
     void track(Lease lease, long deadline, long now) {
         LeaseTimer timer = new LeaseTimer(lease.id(), lease.ttl(), deadline);
         synchronized (this) {
-            if (state.lease(lease.id()).isEmpty()
+            if (state.leases().get(lease.id()).isEmpty()
                     || timers.putIfAbsent(lease.id(), timer) != null) {
                 return;
             }
@@ -172,8 +170,8 @@ final class LeaseExpiryQueue {
     }
 
     /** Returns the remaining TTLs, in seconds rounded up, of the leases whose checkpoint is due. */
-    synchronized List<Command.Checkpoint> pollCheckpoints(long now, int limit) {
-        List<Command.Checkpoint> dueCheckpoints = new ArrayList<>();
+    synchronized List<LeaseCheckpoint> pollCheckpoints(long now, int limit) {
+        List<LeaseCheckpoint> dueCheckpoints = new ArrayList<>();
         while (dueCheckpoints.size() < limit && ScheduledTimer.isAnyDue(checkpoints, now)) {
             LeaseTimer timer = checkpoints.remove().timer;
             if (timer.isRevoked() || timer.isDue(now)) {
@@ -182,7 +180,7 @@ final class LeaseExpiryQueue {
             long remainingSeconds =
                     (timer.deadline() - now + NANOS_PER_SECOND - 1) / NANOS_PER_SECOND;
             if (remainingSeconds < timer.ttl()) {
-                dueCheckpoints.add(new Command.Checkpoint(timer.id(), remainingSeconds));
+                dueCheckpoints.add(LeaseCheckpoint.newBuilder().setID(timer.id()).setRemainingTTL(remainingSeconds).build());
             }
             scheduleCheckpoint(timer, remainingSeconds, now);
         }

@@ -1,12 +1,11 @@
 package io.quorate.engine.node.lease;
 
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
-
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +33,7 @@ public final class LeaseManager {
 
     private final Semaphore batchedRenewals = new Semaphore(MAX_BATCHED_RENEWALS);
     private final NodeConfig config;
-    private final StateMachine state;
+    private final StateReader state;
     private final LongSupplier idGenerator;
     private final BiFunction<Command, Caller, CompletableFuture<Result>> proposer;
     private final Lessor lessor;
@@ -52,7 +51,7 @@ public final class LeaseManager {
      */
     public LeaseManager(
             NodeConfig config,
-            StateMachine state,
+            StateReader state,
             LongSupplier idGenerator,
             BiFunction<Command, Caller, CompletableFuture<Result>> proposer,
             Lessor lessor,
@@ -156,7 +155,7 @@ public final class LeaseManager {
                 .thenApply(timeToLive ->
                         LeaseMessageCodec.encodeTimeToLiveResponse(
                                 timeToLive.orElseThrow(EtcdError.LEASE_NOT_FOUND::exception),
-                                query.includeKeys() ? state.leaseKeys(query.id()) : List.of()));
+                                query.includeKeys() ? state.leases().keys(query.id()) : List.of()));
     }
 
     private CompletableFuture<Void> requireLeader() {

@@ -4,19 +4,17 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.raft.protocol.Entry;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -32,6 +30,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Expires leases on the leader. Deadlines are local to the leader and are never replicated; only
@@ -77,7 +76,7 @@ public final class Lessor implements EventLoop {
     private static final int MAX_CHECKPOINT_BATCHES_PER_SCAN = 20;
     private static final long NANOS_PER_SECOND = Duration.ofSeconds(1).toNanos();
 
-    private final StateMachine state;
+    private final StateReader state;
     private final Host host;
     private final LeaseMetrics metrics;
     private final LongSupplier nanoTime;
@@ -115,7 +114,7 @@ public final class Lessor implements EventLoop {
      * @param onFailure receives the error that terminates the loop
      */
     public Lessor(
-            StateMachine state,
+            StateReader state,
             Host host,
             LeaseMetrics metrics,
             LongSupplier nanoTime,
@@ -211,10 +210,13 @@ public final class Lessor implements EventLoop {
         if (queue == null) {
             return;
         }
-        if (command instanceof Command.LeaseGrant(long id, long ttl)) {
+        if (command instanceof Command.LeaseGrant(var grant)) {
+ long id = grant.getID();
+ long ttl = grant.getTTL();
             long now = nanoTime.getAsLong();
             queue.track(new Lease(id, ttl, 0), now + ttl * NANOS_PER_SECOND, now);
-        } else if (command instanceof Command.LeaseRevoke(long id)) {
+        } else if (command instanceof Command.LeaseRevoke(var revoke)) {
+ long id = revoke.getID();
             queue.untrack(id);
         }
     }
@@ -288,7 +290,7 @@ public final class Lessor implements EventLoop {
 
     private CompletableFuture<Long> renew(LeaseExpiryQueue queue, LeaseTimer timer, long deadline) {
         boolean checkpointed =
-                state.lease(timer.id()).map(Lease::remainingTtl).orElse(0L) > 0
+                state.leases().get(timer.id()).map(Lease::remainingTtl).orElse(0L) > 0
                         && !timer.isDue(nanoTime.getAsLong());
         if (!checkpointed) {
             return renewNow(queue, timer, deadline);
@@ -296,7 +298,7 @@ public final class Lessor implements EventLoop {
         // Clear the checkpoint first, or the next leader would resume from the TTL before the
         // renewal.
         var clearCheckpoint =
-                new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(timer.id(), 0)));
+                new Command.LeaseCheckpoint(List.of(LeaseCheckpoint.newBuilder().setID(timer.id()).build()));
         return host.propose(clearCheckpoint, queue.term())
                 .thenCompose(done -> renewNow(queue, timer, deadline));
     }
@@ -358,7 +360,7 @@ public final class Lessor implements EventLoop {
         LeaseExpiryQueue queue = servingQueue;
         long now = nanoTime.getAsLong();
         record RemainingTtl(long id, long nanos) {}
-        return state.leases().stream()
+        return state.leases().all().stream()
                 .map(lease -> {
                     LeaseTimer timer = queue == null ? null : queue.timer(lease.id());
                     return new RemainingTtl(
@@ -527,7 +529,7 @@ public final class Lessor implements EventLoop {
      */
     private void proposeCheckpoints(LeaseExpiryQueue queue, long now) {
         for (int batch = 0; batch < MAX_CHECKPOINT_BATCHES_PER_SCAN; batch++) {
-            List<Command.Checkpoint> dueCheckpoints =
+            List<LeaseCheckpoint> dueCheckpoints =
                     queue.pollCheckpoints(now, MAX_CHECKPOINT_BATCH_SIZE);
             if (dueCheckpoints.isEmpty()) {
                 return;

@@ -7,11 +7,10 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.StorageException;
-
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
@@ -36,7 +35,7 @@ public final class MaintenanceOperations {
 
     private final Semaphore hashPermits = new Semaphore(MAX_CONCURRENT_HASHES, true);
     private final AtomicInteger defragmentations = new AtomicInteger();
-    private final StateMachine state;
+    private final StateReader state;
     private final Histogram defragDuration;
     private final Gauge defragInflight;
     private final Histogram hashDuration;
@@ -50,7 +49,7 @@ public final class MaintenanceOperations {
      * @param onFailure stops the member after a storage error
      */
     public MaintenanceOperations(
-            StateMachine state,
+            StateReader state,
             MetricRegistry registry,
             LongSupplier nanoTime,
             Consumer<Throwable> onFailure) {
@@ -81,12 +80,12 @@ public final class MaintenanceOperations {
 
     /** Hashes the keys up to a revision. */
     public KvHash hashKv(long revision) {
-        return runHash(hashRevDuration, () -> state.hashKv(revision));
+        return runHash(hashRevDuration, () -> state.kv().hashKv(revision));
     }
 
     /** Hashes the whole store. */
     public StoreHash hash() {
-        return runHash(hashDuration, state::hash);
+        return runHash(hashDuration, state.storage()::hash);
     }
 
     private <T> T runHash(Histogram durationHistogram, Supplier<T> work) {
@@ -108,13 +107,13 @@ public final class MaintenanceOperations {
     public void defragment() {
         awaitCompaction();
         defragInflight.set(1);
-        long sizeBefore = state.sizeOnDisk();
-        long inUseBefore = state.sizeInUse();
+        long sizeBefore = state.storage().sizeOnDisk();
+        long inUseBefore = state.storage().sizeInUse();
         long start = nanoTime.getAsLong();
         LOG.log(INFO, "defragmenting", sizeLogFields(sizeBefore, inUseBefore));
         defragmentations.incrementAndGet();
         try {
-            state.defragment();
+            state.storage().defragment();
             defragDuration.observeNanos(nanoTime.getAsLong() - start);
         } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
             // Not fatal: the old files are intact.
@@ -126,8 +125,8 @@ public final class MaintenanceOperations {
             defragmentations.decrementAndGet();
             defragInflight.set(0);
         }
-        long size = state.sizeOnDisk();
-        long inUse = state.sizeInUse();
+        long size = state.storage().sizeOnDisk();
+        long inUse = state.storage().sizeInUse();
         Map<String, Object> fields = sizeLogFields(size, inUse);
         fields.put("current-db-size-bytes-diff", size - sizeBefore);
         fields.put("current-db-size-in-use-bytes-diff", inUse - inUseBefore);
@@ -142,7 +141,7 @@ public final class MaintenanceOperations {
 
     /** Waits for a running compaction, so that defragmentation frees the space of its records. */
     private void awaitCompaction() {
-        state.whenCompacted(state.compactRevision())
+        state.kv().whenCompacted(state.kv().compactRevision())
                 .orTimeout(COMPACTION_WAIT_SECONDS, TimeUnit.SECONDS)
                 .exceptionally(thrown -> null)
                 .join();

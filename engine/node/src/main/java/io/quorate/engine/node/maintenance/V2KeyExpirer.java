@@ -2,8 +2,7 @@ package io.quorate.engine.node.maintenance;
 
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.v2store.V2Command;
-import io.quorate.engine.v2store.V2Store;
-
+import io.quorate.engine.v2store.V2StoreReader;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +18,7 @@ public final class V2KeyExpirer {
     /** Ticks to wait after a failed proposal. */
     private static final int BACKOFF_TICKS = 10;
 
-    private final V2Store store;
+    private final V2StoreReader store;
     private final BooleanSupplier isLeader;
     private final InstantSource clock;
     private final Function<Command, CompletableFuture<?>> proposer;
@@ -32,7 +31,7 @@ public final class V2KeyExpirer {
      * @param proposer proposes with root permissions
      */
     public V2KeyExpirer(
-            V2Store store,
+            V2StoreReader store,
             BooleanSupplier isLeader,
             InstantSource clock,
             Function<Command, CompletableFuture<?>> proposer) {

@@ -4,9 +4,8 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreHash;
-
+import io.quorate.engine.v2store.V2StoreReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ public final class V2StoreChecker {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final long memberId;
-    private final V2Store store;
+    private final V2StoreReader store;
     private final PeerV2Hashes peerHashes;
     private final Runnable readBarrier;
 
@@ -29,7 +28,7 @@ public final class V2StoreChecker {
      * @param readBarrier blocks until a local read is linearizable
      */
     public V2StoreChecker(
-            long memberId, V2Store store, PeerV2Hashes peerHashes, Runnable readBarrier) {
+            long memberId, V2StoreReader store, PeerV2Hashes peerHashes, Runnable readBarrier) {
         this.memberId = memberId;
         this.store = store;
         this.peerHashes = peerHashes;

@@ -4,22 +4,21 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import com.google.protobuf.ByteString;
-
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.ConfStates;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.raft.BootstrapPeer;
 import io.quorate.engine.raft.protocol.ConfState;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
-
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +51,7 @@ public record Bootstrap(
      * @throws StorageException if the log or the state store is unusable
      */
     public static Bootstrap of(
-            NodeConfig config, ClusterSettings cluster, RaftLog log, StateMachine state) {
+            NodeConfig config, ClusterSettings cluster, RaftLog log, StateReader state) {
         // Checked before the first write, so that the directory is still empty when the
         // configuration is corrected.
         if (log.identity() == null) {
@@ -173,9 +172,9 @@ public record Bootstrap(
         return new LogIdentity(MemberIds.clusterId(memberIds), self.id());
     }
 
-    private static Bootstrap restart(RaftLog log, StateMachine state) {
+    private static Bootstrap restart(RaftLog log, StateReader state) {
         LogIdentity identity = recover(log, state);
-        List<Member> members = state.members();
+        List<Member> members = state.membership().members();
         LOG.log(
                 INFO,
                 "restarting local member",
@@ -195,16 +194,21 @@ public record Bootstrap(
      *
      * @return the identity of the member
      * @throws StorageException.CorruptionException if the two do not match
+     * @throws StorageException.IncompatibleFormatException if the state has no protocol version
      */
-    public static LogIdentity recover(RaftLog log, StateMachine state) {
+    public static LogIdentity recover(RaftLog log, StateReader state) {
         LogPosition applied = state.applied();
-        List<Member> members = state.members();
+        List<Member> members = state.membership().members();
         LogIdentity identity = log.identity();
         if (identity == null) {
             throw corruptionError(
                     "the state store is at index %d, but the Raft log is empty; restore the log"
                             + " directory of this member, or restore from a snapshot",
                     applied.index());
+        }
+        if (applied.index() > 0 && state.meta(ClusterProtocol.META_KEY) == null) {
+            // Only version 1 stored no record.
+            throw new StorageException.IncompatibleFormatException(ClusterProtocol.unsupportedMessage(1));
         }
         // Checked before the log is reset, so that another member's state store cannot destroy
         // entries. A removed member may start once more, to report its removal.
@@ -237,7 +241,7 @@ public record Bootstrap(
      * its log yet. The state store is therefore rejected only if the log proves that it belongs to
      * another member.
      */
-    private static boolean mayPrecedeOwnAddition(RaftLog log, StateMachine state, long memberId) {
+    private static boolean mayPrecedeOwnAddition(RaftLog log, StateReader state, long memberId) {
         LogPosition applied = state.applied();
         // Only a snapshot puts the state store ahead of the log, and a snapshot lists its receiver.
         if (applied.index() > log.lastIndex() || isSupersededBySnapshot(log, applied)) {
@@ -266,9 +270,9 @@ public record Bootstrap(
     }
 
     /** Tests whether the state store lists a member, as current or as removed. */
-    private static boolean isCurrentOrRemovedMember(StateMachine state, long memberId) {
-        return state.isRemovedMember(memberId)
-                || state.members().stream().anyMatch(member -> member.id() == memberId);
+    private static boolean isCurrentOrRemovedMember(StateReader state, long memberId) {
+        return state.membership().isRemoved(memberId)
+                || state.membership().members().stream().anyMatch(member -> member.id() == memberId);
     }
 
     /**

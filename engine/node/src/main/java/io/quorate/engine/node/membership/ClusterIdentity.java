@@ -1,14 +1,12 @@
 package io.quorate.engine.node.membership;
 
 import com.google.protobuf.ByteString;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The random identity of a cluster, as far as one member knows it: the ID of each member's data
@@ -32,7 +30,7 @@ final class ClusterIdentity {
         BOOTSTRAPPED,
         /** It was empty, and the member joined a running cluster. */
         JOINED,
-        /** It already had data: from a restore, from etcd or from an earlier build. */
+        /** It already had data: from a restore or from etcd. */
         IMPORTED
     }
 

@@ -5,13 +5,12 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.runtime.TickRetry;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.model.DowngradeInfo;
-
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +34,7 @@ public final class ClusterVersionMonitor {
     /** The version that etcd sets while the version of some member is unknown. */
     private static final String PROVISIONAL_VERSION = "3.0.0";
 
-    private final StateMachine state;
+    private final StateReader state;
     private final BooleanSupplier isLeader;
     private final BooleanSupplier isStopping;
     private final Function<Command, CompletableFuture<Result>> proposer;
@@ -55,7 +54,7 @@ public final class ClusterVersionMonitor {
      *     cluster with etcd members
      */
     public ClusterVersionMonitor(
-            StateMachine state,
+            StateReader state,
             BooleanSupplier isLeader,
             BooleanSupplier isStopping,
             Function<Command, CompletableFuture<Result>> proposer,
@@ -75,11 +74,11 @@ public final class ClusterVersionMonitor {
      */
     public void updateIfNeeded() {
         if (changeProtocolIfNeeded()) return;
-        DowngradeInfo downgrade = state.downgrade();
+        DowngradeInfo downgrade = state.membership().downgrade();
         if (downgrade.enabled()) proposeVersionIfNeeded(downgrade.targetVersion(), true);
         else if (!state.protocol().isEtcdCompatible()) {
             proposeVersionIfNeeded(ServerVersion.CLUSTER, false);
-        } else if (state.etcdReleaseLine() == EtcdReleaseLine.EARLIER && isLeader.getAsBoolean()) {
+        } else if (state.membership().etcdReleaseLine() == EtcdReleaseLine.EARLIER && isLeader.getAsBoolean()) {
             proposeLowestPeerVersion();
         }
     }
@@ -91,7 +90,7 @@ public final class ClusterVersionMonitor {
         if (protocolVersion.isEmpty()) return false;
         if (protocolChangeInFlight.compareAndSet(false, true)) {
             String version = clusterVersionAt(protocolVersion.getAsInt());
-            String current = state.clusterVersion().orElse("");
+            String current = state.membership().clusterVersion().orElse("");
             boolean changesVersion = !version.equals(current);
             if (changesVersion) logProposal(current, version);
             var _ =
@@ -107,7 +106,7 @@ public final class ClusterVersionMonitor {
 
     /** Returns the cluster version to set together with a protocol version. */
     private String clusterVersionAt(int protocolVersion) {
-        if (state.downgrade().enabled()) return state.downgrade().targetVersion();
+        if (state.membership().downgrade().enabled()) return state.membership().downgrade().targetVersion();
         return protocolVersion == ClusterProtocol.ETCD
                 ? state.protocol().etcdClusterVersion().orElse(ServerVersion.CLUSTER)
                 : ServerVersion.CLUSTER;
@@ -127,17 +126,17 @@ public final class ClusterVersionMonitor {
     }
 
     private void proposeVersionIfNeeded(String target, boolean allowDowngrade) {
-        String current = state.clusterVersion().orElse("");
+        String current = state.membership().clusterVersion().orElse("");
         boolean isDowngrade = allowDowngrade && ServerVersion.isOlder(target, current);
         if (!isLeader.getAsBoolean() || !(isDowngrade || ServerVersion.isOlder(current, target))) {
             return;
         }
         logProposal(current, target);
-        // Repeat a negotiated protocol version, so that this cluster version cannot take effect at
+        // Repeat a native protocol version, so that this cluster version cannot take effect at
         // version 0 if a return to it is already in the log.
         int protocolVersion = state.protocol().version();
         proposer.apply(
-                        protocolVersion >= ClusterProtocol.NEGOTIATED
+                        protocolVersion != ClusterProtocol.ETCD
                                 ? new Command.ClusterVersion(
                                         target, OptionalInt.of(protocolVersion))
                                 : new Command.ClusterVersion(target))

@@ -5,7 +5,6 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -131,8 +130,7 @@ public final class FirstStartValidator {
         // The bootstrap rejects a cluster ID that differs from the stored one.
         return new ExistingCluster(
                 probedCluster.map(ExistingCluster::clusterId).orElse(identity.clusterId()),
-                members,
-                probedCluster.filter(ExistingCluster::legacyLog).isPresent());
+                members);
     }
 
     private static IllegalArgumentException peerUrlMismatchError(

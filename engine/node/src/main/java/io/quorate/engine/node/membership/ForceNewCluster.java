@@ -6,14 +6,13 @@ import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.EntryType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +36,7 @@ public final class ForceNewCluster {
      * Appends the removals and waits until they are durable. Appends no entries if this member is
      * already the only voter and member.
      */
-    static void appendRemovals(RaftLog log, StateMachine state, LogIdentity identity) {
+    static void appendRemovals(RaftLog log, StateReader state, LogIdentity identity) {
         Map<Long, Member> members = membersAfterReplay(log, state);
         Member self = members.get(identity.memberId());
         if (self == null) {
@@ -85,12 +84,12 @@ public final class ForceNewCluster {
     }
 
     /** Returns the members, by ID, that result from applying the whole log. */
-    public static Map<Long, Member> membersAfterReplay(RaftLog log, StateMachine state) {
+    public static Map<Long, Member> membersAfterReplay(RaftLog log, StateReader state) {
         List<Command> changes =
                 MembershipChangeCodec.readChanges(
                         log, state.applied().index() + 1, log.lastIndex());
         Map<Long, Member> members = new TreeMap<>();
-        state.membersAfter(changes).forEach(member -> members.put(member.id(), member));
+        state.membership().membersAfter(changes).forEach(member -> members.put(member.id(), member));
         return members;
     }
 }

@@ -4,7 +4,6 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
-
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.config.NodeConfig;
@@ -13,10 +12,9 @@ import io.quorate.engine.node.membership.ClusterIdentity.Origin;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
-
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -35,7 +33,7 @@ import java.util.regex.Pattern;
  * <p>Every message carries the {@link ClusterIdentity} of its sender. The receiver stores the
  * directories that are new to it before Raft sees the message. If the two disagree about any
  * directory, it drops the message and responds with a <em>refusal</em>. Both sides do so, and
- * safety depends on nothing else. Messages of etcd and of earlier builds have no identity and pass.
+ * safety depends on nothing else. Messages of etcd have no identity and pass.
  *
  * <p>The first matching row decides whether a member that receives a refusal exits:
  *
@@ -72,7 +70,7 @@ public final class IdentityGate {
     private final long memberId;
     private final NodeConfig config;
     private final IdentityStore store;
-    private final StateMachine state;
+    private final StateReader state;
     private final DirectoryId ownDirectory;
     private final boolean startedWithoutEntries;
 
@@ -101,7 +99,7 @@ public final class IdentityGate {
             NodeConfig config,
             ClusterSettings cluster,
             RaftLog log,
-            StateMachine state,
+            StateReader state,
             NodeRuntime runtime) {
         this.memberId = requireNonNull(log.identity()).memberId();
         this.config = config;
@@ -137,9 +135,9 @@ public final class IdentityGate {
      */
     public boolean awaitsFormerPeers() {
         return waitTicks.get() > 0
-                && state.members().size() == 1
+                && state.membership().members().size() == 1
                 && (startedWithoutEntries
-                        || identity.listsAny(id -> id != memberId && !state.isRemovedMember(id)));
+                        || identity.listsAny(id -> id != memberId && !state.membership().isRemoved(id)));
     }
 
     /** Restarts the wait, if it is in progress, because an unknown peer has connected. */
@@ -185,7 +183,7 @@ public final class IdentityGate {
         refusals.put(from, sender);
         if (!conflicts.contains(memberId) || conflicts.contains(from)) return conflicts;
         // A founder remembers the peer, in order to wait for it after a restart.
-        if (state.members().size() == 1) merge(ClusterIdentity.of(from, sender));
+        if (state.membership().members().size() == 1) merge(ClusterIdentity.of(from, sender));
         Message message = envelope.message();
         if (message.type() == REFUSAL
                 && Arrays.equals(message.context(), context(ownDirectory))
@@ -202,7 +200,7 @@ public final class IdentityGate {
     }
 
     private ClusterIdentity prune(ClusterIdentity candidate) {
-        return candidate.without(id -> id != memberId && state.isRemovedMember(id));
+        return candidate.without(id -> id != memberId && state.membership().isRemoved(id));
     }
 
     /** Stores the directories that only the peer knows, unless there are conflicts to return. */

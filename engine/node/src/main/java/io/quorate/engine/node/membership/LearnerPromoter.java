@@ -7,13 +7,12 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.http.client.Request;
 import io.quorate.engine.node.peer.PeerHttpClient;
 import io.quorate.engine.raft.RaftStatus;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
-
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -48,7 +47,7 @@ public final class LearnerPromoter {
     private final Host host;
     private final ReconfigValidator validator;
     private final PeerHttpClient client;
-    private final StateMachine state;
+    private final StateReader state;
     private final Consumer<String> onFailure;
 
     /**
@@ -62,7 +61,7 @@ public final class LearnerPromoter {
             Host host,
             ReconfigValidator validator,
             PeerHttpClient client,
-            StateMachine state,
+            StateReader state,
             Consumer<String> onFailure) {
         this.memberId = memberId;
         this.host = host;

@@ -5,12 +5,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.raft.RaftStatus;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
-
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -37,7 +36,7 @@ public final class ReconfigValidator {
 
     private final ClusterSettings settings;
     private final long memberId;
-    private final StateMachine state;
+    private final StateReader state;
     private final Optional<PeerConnectivity> connectivity;
     private final LongSupplier nanoTime;
 
@@ -49,7 +48,7 @@ public final class ReconfigValidator {
     public ReconfigValidator(
             ClusterSettings settings,
             long memberId,
-            StateMachine state,
+            StateReader state,
             Optional<PeerConnectivity> connectivity,
             LongSupplier nanoTime) {
         this.settings = settings;
@@ -97,7 +96,7 @@ public final class ReconfigValidator {
     }
 
     private boolean isExistingMember(Member newMember) {
-        return state.members().stream()
+        return state.membership().members().stream()
                 .anyMatch(member ->
                         member.id() == newMember.id()
                                 || !Collections.disjoint(member.peerUrls(), newMember.peerUrls()));
@@ -194,7 +193,7 @@ public final class ReconfigValidator {
             return true;
         }
         if (leaderId == memberId) {
-            List<Member> members = state.members();
+            List<Member> members = state.membership().members();
             return countConnectedSince(sinceNanos, members) >= quorum(members.size());
         }
         return isPeerConnectedSince(leaderId, sinceNanos);
@@ -238,16 +237,16 @@ public final class ReconfigValidator {
     }
 
     private List<Member> voters() {
-        return state.members().stream().filter(member -> !member.learner()).toList();
+        return state.membership().members().stream().filter(member -> !member.learner()).toList();
     }
 
     private long countLearners() {
-        return state.members().stream().filter(Member::learner).count();
+        return state.membership().members().stream().filter(Member::learner).count();
     }
 
     /** Returns the member with the given ID. */
     public Optional<Member> member(long id) {
-        return state.members().stream().filter(member -> member.id() == id).findFirst();
+        return state.membership().members().stream().filter(member -> member.id() == id).findFirst();
     }
 
     private EtcdException logRejection(String operation, long id, EtcdError error) {

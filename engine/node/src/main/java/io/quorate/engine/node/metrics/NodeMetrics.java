@@ -6,9 +6,8 @@ import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseMetrics;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Alarm;
-
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -187,9 +186,9 @@ public final class NodeMetrics {
      * Recomputes the member and alarm gauges from the state store, at startup and after a snapshot
      * is installed. Must not run concurrently with the apply thread.
      */
-    public void reloadStateGauges(long localId, StateMachine state) {
+    public void reloadStateGauges(long localId, StateReader state) {
         Set<Gauge> activeGauges = new HashSet<>();
-        state.members().forEach(member -> activeGauges.add(knownPeerGauge(localId, member.id())));
+        state.membership().members().forEach(member -> activeGauges.add(knownPeerGauge(localId, member.id())));
         state.alarms().forEach(alarm -> activeGauges.add(alarmGauge(alarm)));
         stateGauges.forEach(gauge -> gauge.set(activeGauges.contains(gauge) ? 1 : 0));
     }

@@ -3,9 +3,7 @@ package io.quorate.engine.node.peer;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Transport;
-
 import java.util.Optional;
-
 import javax.net.ssl.SSLSocketFactory;
 
 /** Opens the peer transport of a member once its ID is known. */
@@ -28,10 +26,6 @@ public interface TransportFactory {
         return false;
     }
 
-    /** Returns whether a member is currently reached through etcd's peer protocol. Thread-safe. */
-    default boolean usesEtcdProtocol(long peerId) {
-        return supportsEtcdPeers();
-    }
 
     /** Returns the snapshot format for cluster protocol version 0. */
     default SnapshotFormat etcdSnapshotFormat() {

@@ -1,6 +1,6 @@
 package io.quorate.engine.node.proposal;
 
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
@@ -9,7 +9,6 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Node;
 import io.quorate.engine.v2store.V2NodeVisitor;
 import io.quorate.engine.v2store.V2Result;
-
 import java.util.List;
 
 /**
@@ -24,10 +23,10 @@ final class DeletionLimit implements V2NodeVisitor {
     /** Half of the size at which a command commits its changes even if the buffer has room. */
     private static final long MAX_BYTES = 2 << 20;
 
-    private final StateMachine state;
+    private final StateReader state;
     private long remainingBytes;
 
-    private DeletionLimit(StateMachine state, long maxBytes) {
+    private DeletionLimit(StateReader state, long maxBytes) {
         this.state = state;
         this.remainingBytes = maxBytes;
     }
@@ -36,7 +35,7 @@ final class DeletionLimit implements V2NodeVisitor {
      * Returns whether the keys that a command deletes fit in half of a buffer. The other half is
      * left for alarms and concurrent commands. Thread-safe.
      */
-    static boolean admits(Command command, StateMachine state, long bufferBytes) {
+    static boolean admits(Command command, StateReader state, long bufferBytes) {
         var limit = new DeletionLimit(state, Math.clamp(bufferBytes / 2, 0, MAX_BYTES));
         limit.charge(command);
         return limit.remainingBytes >= 0;
@@ -46,7 +45,7 @@ final class DeletionLimit implements V2NodeVisitor {
         switch (command) {
             case Command.DeleteRange delete -> {
                 RangeQuery query = RangeQuery.range(delete.key(), delete.rangeEnd()).withKeysOnly();
-                RangeResult range = state.range(query, Math.max(1, remainingBytes), () -> false);
+                RangeResult range = state.kv().range(query, Math.max(1, remainingBytes), () -> false);
                 if (range.deferred() != null) remainingBytes = -1;
                 for (KeyValue kv : range.kvs()) charge(kv.key().length);
             }
@@ -54,8 +53,8 @@ final class DeletionLimit implements V2NodeVisitor {
                 charge(txn.success());
                 charge(txn.failure());
             }
-            case Command.LeaseRevoke(long id) -> {
-                for (byte[] key : state.leaseKeys(id)) {
+            case Command.LeaseRevoke(var revoke) -> {
+                for (byte[] key : state.leases().keys(revoke.getID())) {
                     if (!charge(key.length)) return;
                 }
             }
@@ -71,8 +70,7 @@ final class DeletionLimit implements V2NodeVisitor {
 
     private void charge(List<Command.Op> ops) {
         for (Command.Op op : ops) {
-            if (op instanceof Command.DeleteRangeOp(var delete)) charge(delete);
-            if (op instanceof Command.TxnOp(var nested)) charge(nested);
+            if (op instanceof Command write) charge(write);
         }
     }
 

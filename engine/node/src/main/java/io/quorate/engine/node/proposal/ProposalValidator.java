@@ -1,7 +1,6 @@
 package io.quorate.engine.node.proposal;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.EntryDecoder;
@@ -9,7 +8,7 @@ import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.state.EtcdCompatibility;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
@@ -21,7 +20,6 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.StorageException;
-
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -100,7 +98,7 @@ public final class ProposalValidator {
      *
      * @return the reason to drop it; empty if it is valid
      */
-    public static Optional<String> rejectionReason(Entry entry, StateMachine state) {
+    public static Optional<String> rejectionReason(Entry entry, StateReader state) {
         boolean fitsInMemory =
                 entry.type() == EntryType.NORMAL
                         ? CommandCodec.fitsInMemory(entry.data(), state.memoryBudget().heapBytes())
@@ -131,8 +129,8 @@ public final class ProposalValidator {
 
     private static void validate(AuthCommand command) {
         switch (command) {
-            case AuthCommand.UserAdd add -> checkNameLength(add.name());
-            case AuthCommand.RoleAdd add -> checkNameLength(add.name());
+            case AuthCommand.UserAdd add -> checkNameLength(add.request().getName());
+            case AuthCommand.RoleAdd add -> checkNameLength(add.request().getName());
             // These commands store no new name, and must accept overlong names that are already
             // stored.
             case AuthCommand.Enable _,
@@ -178,12 +176,12 @@ public final class ProposalValidator {
     private static void checkNestingDepth(Command.Txn txn, int depth) {
         if (depth > CommandCodec.MAX_TXN_DEPTH) throw EtcdError.TOO_MANY_OPS.exception();
         for (Command.Op op : txn.success()) {
-            if (op instanceof Command.TxnOp(Command.Txn nestedTxn)) {
+            if (op instanceof Command.Txn nestedTxn) {
                 checkNestingDepth(nestedTxn, depth + 1);
             }
         }
         for (Command.Op op : txn.failure()) {
-            if (op instanceof Command.TxnOp(Command.Txn nestedTxn)) {
+            if (op instanceof Command.Txn nestedTxn) {
                 checkNestingDepth(nestedTxn, depth + 1);
             }
         }

@@ -18,7 +18,7 @@ import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.state.EtcdCompatibility;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -28,9 +28,6 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.v2store.V2Command;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -41,6 +38,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
@@ -69,7 +67,7 @@ public final class Proposer {
     private static final long ANY_TERM = 0;
 
     private final long memberId;
-    private final StateMachine state;
+    private final StateReader state;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
     private final DiskSpaceMonitor diskMonitor;
@@ -101,7 +99,7 @@ public final class Proposer {
             long memberId,
             NodeConfig config,
             RaftMemory memory,
-            StateMachine state,
+            StateReader state,
             BackendQuota quota,
             StateMemoryLimit stateMemory,
             DiskSpaceMonitor diskMonitor,
@@ -189,7 +187,7 @@ public final class Proposer {
             return CompletableFuture.failedFuture(e);
         }
         if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
-                && !state.protocol().supportsExternalUsers()) {
+                && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }
         if (!diskMonitor.admits(command)
@@ -199,7 +197,7 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
         // This can block on a snapshot installation, and a retry runs on the Raft loop.
-        long cost = state.quotaCost(command);
+        long cost = state.kv().quotaCost(command);
         return admitAndPost(
                 command, cost, caller, term, idempotent, timeline, /* caughtUp= */ false);
     }
@@ -216,7 +214,7 @@ public final class Proposer {
             boolean idempotent,
             @Nullable ProposalTimeline timeline,
             boolean caughtUp) {
-        boolean compacting = state.hasCompactedHistory();
+        boolean compacting = state.kv().hasCompactedHistory();
         boolean fitsQuota = quota.admits(quotaCost, 0);
         if (!fitsQuota || !stateMemory.admits(command)) {
             if (fitsQuota && compacting) {
@@ -276,7 +274,7 @@ public final class Proposer {
         if (!(command instanceof Command.RaiseAlarm(Alarm alarm))) return false;
         boolean isGenuine =
                 (alarm.type() == Alarm.NOSPACE || alarm.type() == Alarm.CORRUPT)
-                        && state.members().stream()
+                        && state.membership().members().stream()
                                 .anyMatch(member -> member.id() == alarm.memberId());
         return !isGenuine && state.alarms().size() >= MAX_ALARMS;
     }
@@ -349,7 +347,7 @@ public final class Proposer {
             return ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command));
         }
         byte[] data = CommandCodec.encode(id, command, caller);
-        return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.LEGACY) : data;
+        return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.NATIVE) : data;
     }
 
     private ProposalThrottle throttleFor(Command command) {

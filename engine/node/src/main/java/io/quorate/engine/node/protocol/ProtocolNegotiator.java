@@ -4,11 +4,10 @@ import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.Envelope;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
-
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +29,7 @@ public final class ProtocolNegotiator {
     private final long memberId;
     private final int requestedVersion;
     private final int electionTicks;
-    private final StateMachine state;
+    private final StateReader state;
     private final Map<Long, PeerRequest> peerRequests = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
     private volatile long settleDeadlineTick = Long.MAX_VALUE;
@@ -46,7 +45,7 @@ public final class ProtocolNegotiator {
      * @param electionTicks the number of ticks after which the request of a silent peer expires
      */
     public ProtocolNegotiator(
-            long memberId, int requestedVersion, int electionTicks, StateMachine state) {
+            long memberId, int requestedVersion, int electionTicks, StateReader state) {
         this.memberId = memberId;
         this.requestedVersion = requestedVersion;
         this.electionTicks = electionTicks;
@@ -63,52 +62,42 @@ public final class ProtocolNegotiator {
         if (!request.equals(peerRequests.get(peerId))) peerRequests.put(peerId, request);
     }
 
-    /** Returns whether a peer is known to run etcd or a build without version negotiation. */
-    boolean isLegacyPeer(long peerId) {
+    /** Returns whether a peer is known to run etcd, which requests no version. */
+    boolean isEtcdPeer(long peerId) {
         PeerRequest request = peerRequests.get(peerId);
         return request != null && request.version == Envelope.NO_VERSION;
     }
 
-    /** Returns whether a peer is known to run etcd or a build before protocol version 3. */
-    boolean predatesVersion3(long peerId) {
-        PeerRequest request = peerRequests.get(peerId);
-        return request != null
-                && (request.version == Envelope.NO_VERSION
-                        || request.version == ClusterProtocol.NEGOTIATED);
-    }
 
-    boolean hasLegacyPeer() {
-        return peerRequests.keySet().stream().anyMatch(this::isLegacyPeer);
+    boolean hasEtcdPeer() {
+        return peerRequests.keySet().stream().anyMatch(this::isEtcdPeer);
     }
 
     /**
      * Returns the version that the leader should set, or empty to keep the current one.
      *
      * <p>A change needs a request from every member that has ever started, with two exceptions. A
-     * new cluster does not wait for silent members. From version 2 on, all members support version
-     * 0, so one request suffices to return to it.
+     * new cluster does not wait for silent members. All members support version 0, so one request suffices to return to it.
      */
     public OptionalInt nextVersion() {
         int currentVersion = state.protocol().version();
         int lowestVersion = requestedVersion;
         boolean unanimous = true;
-        for (Member member : state.members()) {
+        for (Member member : state.membership().members()) {
             if (member.id() == memberId) continue;
             PeerRequest request = peerRequests.get(member.id());
             if (request == null) {
-                unanimous &= member.clientUrls().isEmpty() || state.clusterVersion().isEmpty();
-            } else if (request.version == Envelope.NO_VERSION) {
-                unanimous = false;
+                unanimous &= member.clientUrls().isEmpty() || state.membership().clusterVersion().isEmpty();
+            } else if (!ClusterProtocol.isSupported(Math.min(request.version, requestedVersion))) {
+// The peer runs etcd, or has no version in common with this member.
+ unanimous = false;
             } else {
                 lowestVersion = Math.min(lowestVersion, request.version);
             }
         }
         boolean change =
                 lowestVersion == ClusterProtocol.ETCD
-                        ? currentVersion >= ClusterProtocol.NEGOTIATED
-                                || (currentVersion == ClusterProtocol.LEGACY && unanimous)
-                        : lowestVersion > Math.max(currentVersion, ClusterProtocol.LEGACY)
-                                && unanimous;
+                        ? currentVersion != ClusterProtocol.ETCD : lowestVersion > currentVersion && unanimous;
         return change ? OptionalInt.of(lowestVersion) : OptionalInt.empty();
     }
 

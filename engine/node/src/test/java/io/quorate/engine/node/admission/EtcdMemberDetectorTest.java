@@ -2,13 +2,12 @@ package io.quorate.engine.node.admission;
 
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.putCommand;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.TestStorage;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
@@ -18,11 +17,6 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.admission.AdmissionController;
 import io.quorate.spi.admission.Verdict;
 import io.quorate.spi.storage.LogPosition;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -31,14 +25,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests the gate of member 1 in a cluster of three at protocol version 0. */
 class EtcdMemberDetectorTest {
     /** The result of a write that reaches the proposer. */
     private static final EtcdError PROPOSED = EtcdError.TIMEOUT;
 
-    private final StateMachine state =
-            StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+    private final StateWriter state =
+            StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
     // A peer without an entry does not respond.
     private final Map<Long, Boolean> runsEtcd = new HashMap<>();
     private final AdmissionGate gate =
@@ -56,7 +53,7 @@ class EtcdMemberDetectorTest {
 
     @BeforeEach
     void startCluster() {
-        state.initializeProtocol(EtcdApplySettings.DEFAULT);
+        state.setEtcdSettings(EtcdApplySettings.DEFAULT);
         for (long id = 1; id <= 3; id++) {
             var member = new Member(id, "", List.of("http://p" + id + ":2380"), List.of(), false);
             apply(new Command.MemberAdd(member));

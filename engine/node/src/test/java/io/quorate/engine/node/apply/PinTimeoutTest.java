@@ -5,23 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.TestStorage;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.mvcc.RevisionPins.Pin;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-
-import java.util.concurrent.TimeUnit;
 
 class PinTimeoutTest {
     /** The clock overflows during each test. */
     private static final long START_NANOS = Long.MAX_VALUE - 1;
 
-    private final StateMachine state =
-            StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+    private final StateWriter state =
+            StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
     private final PinTimeout timeout = new PinTimeout(state);
 
     @AfterEach
@@ -32,7 +30,7 @@ class PinTimeoutTest {
     @Test
     void idlePinIsRevokedAfterFifteenSeconds() {
         Pin pin = pinAndCompact();
-        Pin current = state.pins().pin(state.revision());
+        Pin current = state.kv().pins().pin(state.revision());
 
         assertTrue(isBlockedAt(0));
         assertTrue(isBlockedAt(14));
@@ -54,7 +52,7 @@ class PinTimeoutTest {
             }
             assertFalse(pin.isValid());
             assertFalse(isBlockedAt(start + 120));
-            while (state.isCompactionPending()) state.compactStep(100);
+            while (state.kv().isCompactionPending()) state.compactStep(100);
         }
     }
 
@@ -87,8 +85,8 @@ class PinTimeoutTest {
     }
 
     private Pin pinAndCompact() {
-        Pin pin = state.pins().pin(state.revision());
-        apply(new Command.Put(new byte[] {1}, new byte[0], 0, false, false, false));
+        Pin pin = state.kv().pins().pin(state.revision());
+        apply(new Command.Put(new byte[] {1}, new byte[0], 0));
         apply(new Command.Compact(state.revision(), false));
         return pin;
     }

@@ -4,7 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.TestStorage;
 import io.quorate.engine.node.snapshot.SnapshotStreamCodec;
@@ -20,6 +25,7 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.fuzz.FuzzTarget;
@@ -28,12 +34,10 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
-
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Fuzz targets for the messages, log entries and snapshots that peers send. */
@@ -81,28 +85,26 @@ class CodecFuzzTest {
     }
 
     static List<byte[]> commandSeeds() {
-        var put = new Command.Put(KEY, KEY, 7, true, false, false);
+        var put = new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(KEY)).setValue(ZeroCopyBytes.of(KEY)).setLease(7).setPrevKv(true).build());
         var compare =
-                new Command.Compare(
-                        KEY, EMPTY, Command.Target.MOD, Command.CompareResult.LESS, 5, EMPTY);
+                Compare.newBuilder().setKey(ZeroCopyBytes.of(KEY)).setTarget(CompareTarget.MOD).setResult(CompareResult.LESS).setModRevision(5).build();
         var range = new Command.RangeOp(RangeQuery.single(KEY));
         var nestedTxn = new Command.Txn(List.of(), List.of(range), List.of());
         return Stream.<Command>of(
                         put,
-                        new Command.DeleteRange(KEY, EMPTY, true),
+                        new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(KEY)).setPrevKv(true).build()),
                         new Command.Txn(
                                 List.of(compare),
-                                List.of(new Command.PutOp(put)),
-                                List.of(new Command.TxnOp(nestedTxn))),
+                                List.of(put),
+                                List.of(nestedTxn)),
                         new Command.LeaseGrant(7, 60),
-                        new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(7, 30))),
+                        new Command.LeaseCheckpoint(List.of(LeaseCheckpoint.newBuilder().setID(7).setRemainingTTL(30).build())),
                         new Command.MemberAttributes(1, "a", List.of("http://a:2379")),
                         new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE)),
                         new Command.V2Write(new V2Command.Set("/1/a", "b", false, 0, false, 1)),
                         new AuthCommand.UserAdd("alice", "", true),
                         new AuthCommand.ExternalLogin("ldap:bob", List.of("reader"), 60, "p"),
-                        new AuthCommand.RoleGrantPermission(
-                                "reader", Optional.of(new Permission(0, KEY, EMPTY))))
+                        new AuthCommand.RoleGrantPermission("reader", new Permission(0, KEY, EMPTY)))
                 .map(command -> CommandCodec.encode(1, command, new Caller("root", 2)))
                 .toList();
     }

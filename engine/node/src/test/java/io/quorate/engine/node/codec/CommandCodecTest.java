@@ -5,9 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
-
+import io.quorate.api.proto.AuthRoleAddRequest;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.engine.node.TestMember;
 import io.quorate.engine.state.command.AuthCommand;
@@ -19,17 +31,15 @@ import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
-
-import org.junit.jupiter.api.Test;
-
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 
 /** Round-trip tests with random commands. Reproduce a failure with {@code -Dcodec.seed=N}. */
 class CommandCodecTest {
@@ -63,10 +73,10 @@ class CommandCodecTest {
 
     @Test
     void decodesMaximallyNestedTransaction() throws Exception {
-        Command.Op put = new Command.PutOp(TestMember.putCommand("k", "v"));
+        Command.Op put = TestMember.putCommand("k", "v");
         var txn = new Command.Txn(List.of(), List.of(put), List.of());
         for (int depth = 1; depth < RequestValidator.MAX_TXN_OPS; depth++) {
-            txn = new Command.Txn(List.of(), List.of(new Command.TxnOp(txn)), List.of());
+            txn = new Command.Txn(List.of(), List.of(txn), List.of());
         }
         RequestValidator.check(txn, RequestValidator.MAX_TXN_OPS);
         byte[] data = CommandCodec.encode(7, txn, Caller.ANONYMOUS);
@@ -86,6 +96,29 @@ class CommandCodecTest {
                         .toByteArray();
         var thrown = assertThrows(IllegalArgumentException.class, () -> CommandCodec.decode(data));
         assertTrue(thrown.getMessage().contains("1400"), thrown.getMessage());
+    }
+
+    @Test
+    void unknownFieldsOfAClientDoNotReachTheEntry() throws Exception {
+        var unknown = UnknownFieldSet.newBuilder().mergeVarintField(1400, 1).build();
+        var nested = TxnRequest.newBuilder().setUnknownFields(unknown);
+        nested.addCompareBuilder().setUnknownFields(unknown);
+        nested.addSuccessBuilder().setUnknownFields(unknown).getRequestPutBuilder().setUnknownFields(unknown);
+        nested.addSuccessBuilder().getRequestRangeBuilder().setUnknownFields(unknown);
+        nested.addFailureBuilder().getRequestDeleteRangeBuilder().setUnknownFields(unknown);
+        var txn = nested.clone().addSuccess(RequestOp.newBuilder().setRequestTxn(nested));
+        var grant = AuthRoleGrantPermissionRequest.newBuilder().setUnknownFields(unknown);
+        grant.getPermBuilder().setUnknownFields(unknown);
+        for (Command command : List.of(
+                new Command.Txn(txn.build()),
+                new Command.Put(PutRequest.newBuilder().setUnknownFields(unknown).build()),
+                new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setUnknownFields(unknown).build()),
+                new AuthCommand.RoleAdd(AuthRoleAddRequest.newBuilder().setUnknownFields(unknown).build()),
+                new AuthCommand.RoleGrantPermission(grant.build()))) {
+            byte[] data = CommandCodec.encode(7, command, Caller.ANONYMOUS);
+            var parser = DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
+            assertArrayEquals(parser.parseFrom(data).toByteArray(), data, command::toString);
+        }
     }
 
     @Test
@@ -120,8 +153,8 @@ class CommandCodecTest {
             case 7 ->
                     new Command.LeaseCheckpoint(
                             List.of(
-                                    new Command.Checkpoint(random.nextLong(), random.nextLong()),
-                                    new Command.Checkpoint(random.nextLong(), 0)));
+                                    LeaseCheckpoint.newBuilder().setID(random.nextLong()).setRemainingTTL(random.nextLong()).build(),
+                                    LeaseCheckpoint.newBuilder().setID(random.nextLong()).build()));
             case 8 -> new Command.RaiseAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
             case 9 -> new Command.ClearAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
             case 10 -> new Command.Downgrade(new DowngradeInfo(random.nextBoolean(), "3.6.0"));
@@ -150,17 +183,8 @@ class CommandCodecTest {
             case 10 -> new AuthCommand.UserList();
             case 11 -> new AuthCommand.RoleAdd("r");
             case 12 -> new AuthCommand.RoleDelete("r");
-            case 13 ->
-                    new AuthCommand.RoleGrantPermission(
-                            "r",
-                            random.nextBoolean()
-                                    ? Optional.empty()
-                                    : Optional.of(
-                                            new Permission(
-                                                    random.nextInt(5),
-                                                    randomBytes(),
-                                                    randomBytes())));
-            case 14 -> new AuthCommand.RoleRevokePermission("r", randomBytes(), randomBytes());
+            case 13 -> random.nextBoolean() ? new AuthCommand.RoleGrantPermission(AuthRoleGrantPermissionRequest.getDefaultInstance()) : new AuthCommand.RoleGrantPermission("r", new Permission(random.nextInt(5), randomBytes(), randomBytes()));
+ case 14 -> new AuthCommand.RoleRevokePermission("r", randomBytes(), randomBytes());
             case 15 -> new AuthCommand.RoleGet("r");
             default -> new AuthCommand.RoleList();
         };
@@ -185,37 +209,24 @@ class CommandCodecTest {
     }
 
     private Command.Put randomPut() {
-        return new Command.Put(
-                randomBytes(),
-                randomBytes(),
-                random.nextLong(),
-                random.nextBoolean(),
-                random.nextBoolean(),
-                random.nextBoolean());
+        return new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setValue(ZeroCopyBytes.of(randomBytes())).setLease(random.nextLong()).setPrevKv(random.nextBoolean()).setIgnoreValue(random.nextBoolean()).setIgnoreLease(random.nextBoolean()).build());
     }
 
     private Command.DeleteRange randomDeleteRange() {
-        return new Command.DeleteRange(randomBytes(), randomBytes(), random.nextBoolean());
+        return new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setRangeEnd(ZeroCopyBytes.of(randomBytes())).setPrevKv(random.nextBoolean()).build());
     }
 
     private Command.Txn randomTxn(int depth) {
-        List<Command.Compare> compares = new ArrayList<>();
+        List<Compare> compares = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
             compares.add(randomCompare());
         }
         return new Command.Txn(compares, randomOps(depth), randomOps(depth));
     }
 
-    private Command.Compare randomCompare() {
-        Command.Target target = randomElement(Command.Target.values());
-        boolean byValue = target == Command.Target.VALUE;
-        return new Command.Compare(
-                randomBytes(),
-                randomBytes(),
-                target,
-                randomElement(Command.CompareResult.values()),
-                byValue ? 0 : random.nextLong(),
-                byValue ? randomBytes() : new byte[0]);
+    private Compare randomCompare() {
+        var compare = Compare.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setRangeEnd(ZeroCopyBytes.of(randomBytes())).setTargetValue(random.nextInt(6)).setResultValue(random.nextInt(5));
+        return random.nextBoolean() ? compare.setValue(ZeroCopyBytes.of(randomBytes())).build() : compare.setModRevision(random.nextLong()).build();
     }
 
     private List<Command.Op> randomOps(int depth) {
@@ -223,30 +234,18 @@ class CommandCodecTest {
         for (int i = random.nextInt(4); i > 0; i--) {
             ops.add(
                     switch (random.nextInt(depth == 0 ? 4 : 5)) {
-                        case 0 -> new Command.PutOp(randomPut());
-                        case 1 -> new Command.DeleteRangeOp(randomDeleteRange());
+                        case 0 -> randomPut();
+                        case 1 -> randomDeleteRange();
                         case 2 -> new Command.RangeOp(randomRangeQuery());
                         case 3 -> new Command.EmptyOp();
-                        default -> new Command.TxnOp(randomTxn(depth - 1));
+                        default -> randomTxn(depth - 1);
                     });
         }
         return ops;
     }
 
     private RangeQuery randomRangeQuery() {
-        return new RangeQuery(
-                randomBytes(),
-                randomBytes(),
-                random.nextLong(),
-                random.nextLong(),
-                randomElement(RangeQuery.Order.values()),
-                randomElement(RangeQuery.SortTarget.values()),
-                random.nextBoolean(),
-                random.nextBoolean(),
-                random.nextLong(),
-                random.nextLong(),
-                random.nextLong(),
-                random.nextLong());
+        return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setRangeEnd(ZeroCopyBytes.of(randomBytes())).setLimit(random.nextLong()).setRevision(random.nextLong()).setSortOrder(SortOrder.forNumber(random.nextInt(3))).setSortTarget(SortTarget.forNumber(random.nextInt(5))).setKeysOnly(random.nextBoolean()).setCountOnly(random.nextBoolean()).setMinModRevision(random.nextLong()).setMaxModRevision(random.nextLong()).setMinCreateRevision(random.nextLong()).setMaxCreateRevision(random.nextLong()).build());
     }
 
     private byte[] randomBytes() {
@@ -255,9 +254,6 @@ class CommandCodecTest {
         return bytes;
     }
 
-    private <E> E randomElement(E[] values) {
-        return values[random.nextInt(values.length)];
-    }
 
     /** Compares records by value, including their arrays. */
     private static boolean deepEquals(Object a, Object b) throws ReflectiveOperationException {

@@ -6,18 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.RangeQuery;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class ExternalUserCodecTest {
     private static final Caller ALICE = new Caller("p:a", 5, List.of("r", "é"));
@@ -54,18 +51,18 @@ class ExternalUserCodecTest {
 
     @Test
     void rolesSurviveEveryPathThroughTheCodec() throws InvalidProtocolBufferException {
-        var put = new Command.Put(KEY, KEY, 0, false, false, false);
+        var put = new Command.Put(KEY, KEY, 0);
         Command.Op range = new Command.RangeOp(RangeQuery.single(KEY));
         for (Command command :
                 List.of(
                         put,
-                        new Command.Txn(List.of(), List.of(new Command.PutOp(put)), List.of()),
+                        new Command.Txn(List.of(), List.of(put), List.of()),
                         // Decoded lazily, without unknown fields.
                         new Command.Txn(
                                 List.of(), Collections.nCopies(1 << 16, range), List.of()))) {
             byte[] data =
                     CommandCodec.withRequiredProtocol(
-                            CommandCodec.encode(1, command, ALICE), ClusterProtocol.LEGACY);
+                            CommandCodec.encode(1, command, ALICE), ClusterProtocol.NATIVE);
 
             assertEquals(3, CommandCodec.requiredProtocol(data));
             assertTrue(CommandCodec.fitsInMemory(data, 1 << 30));

@@ -4,20 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.SimulatedStore;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.spi.storage.LogPosition;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class LeaseExpiryQueueTest {
 
     @Test
     void revokedLeasesLeaveTheQueueBeforeTheirDeadline() {
-        try (StateMachine state = StateMachine.open(new SimulatedStore())) {
+        try (StateWriter state = StateWriter.open(new SimulatedStore())) {
             state.apply(new Command.LeaseGrant(1, 60), new LogPosition(1, 1));
             state.apply(new Command.LeaseGrant(2, 60), new LogPosition(2, 1));
             var queue = new LeaseExpiryQueue(1, state, 1);

@@ -2,7 +2,6 @@ package io.quorate.engine.node.lease;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,18 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.runtime.Workers;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -29,6 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /**
  * Tests the lessors of two members. Raft is replaced by a fake in which both members apply each
@@ -65,7 +62,7 @@ class LessorTest {
         // The old leader resumes and finds the lease expired. It does not know that it was deposed.
         memberA.lessor.tick();
         assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), memberA.takeRejectedProposal());
-        assertTrue(memberB.state.lease(7).isPresent());
+        assertTrue(memberB.state.leases().get(7).isPresent());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 10, 10)), await(memberB.lessor.timeToLive(7)));
         // The old leader cannot renew the lease, because a quorum does not confirm its leadership.
@@ -178,8 +175,8 @@ class LessorTest {
         advanceClock(Duration.ofSeconds(11));
         memberA.lessor.tick();
         assertEquals(new Proposal(new Command.LeaseRevoke(7), 2), memberA.takeAcceptedProposal());
-        assertTrue(memberA.state.lease(7).isEmpty());
-        assertTrue(memberB.state.lease(7).isEmpty());
+        assertTrue(memberA.state.leases().get(7).isEmpty());
+        assertTrue(memberB.state.leases().get(7).isEmpty());
     }
 
     @Test
@@ -224,8 +221,8 @@ class LessorTest {
     private record Proposal(Command command, long term) {}
 
     private final class Member implements Lessor.Host {
-        final StateMachine state =
-                StateMachine.open(
+        final StateWriter state =
+                StateWriter.open(
                         new MemoryStorageProvider()
                                 .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
         final LinkedBlockingQueue<Proposal> rejectedProposals = new LinkedBlockingQueue<>();

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.MemoryIdentityStore;
 import io.quorate.engine.node.TestCluster;
@@ -19,7 +18,7 @@ import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.protocol.MessageFactory;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
@@ -27,12 +26,6 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -40,6 +33,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests which members accept each other's messages, and which of them exit. */
 final class IdentityGateTest {
@@ -227,8 +224,8 @@ final class IdentityGateTest {
         final long id;
         final MemoryIdentityStore store = new MemoryIdentityStore();
         final RaftLog log = TestCluster.openLog(new MemoryStorageProvider(), null);
-        final StateMachine state =
-                StateMachine.open(TestCluster.openState(new MemoryStorageProvider(), null));
+        final StateWriter state =
+                StateWriter.open(TestCluster.openState(new MemoryStorageProvider(), null));
         final ClusterSettings settings;
         IdentityGate gate;
 
@@ -273,7 +270,7 @@ final class IdentityGateTest {
             applyAddition(id);
             applyAddition(memberId);
             apply(new Command.MemberRemove(memberId));
-            assertTrue(state.isRemovedMember(memberId));
+            assertTrue(state.membership().isRemoved(memberId));
         }
 
         private void apply(Command command) {

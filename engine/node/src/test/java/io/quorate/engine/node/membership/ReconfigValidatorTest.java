@@ -2,7 +2,6 @@ package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,17 +12,12 @@ import io.quorate.engine.raft.RaftStatus.ProgressStatus;
 import io.quorate.engine.raft.SoftState;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.HardState;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,6 +27,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests the boundary conditions of etcd's reconfiguration checks, as evaluated by member 1. */
 final class ReconfigValidatorTest {
@@ -40,8 +37,8 @@ final class ReconfigValidatorTest {
     private static final long LONG_AGO = NOW - Duration.ofSeconds(5).toNanos();
     private static final long JUST_NOW = LONG_AGO + 1;
 
-    private final StateMachine state =
-            StateMachine.open(
+    private final StateWriter state =
+            StateWriter.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
     private final Map<Long, Long> connectedSinceNanos = new HashMap<>();
@@ -283,7 +280,7 @@ final class ReconfigValidatorTest {
     }
 
     private void addStartedMember(long id) {
-        if (state.members().stream().noneMatch(member -> member.id() == id)) addUnstartedMember(id);
+        if (state.membership().members().stream().noneMatch(member -> member.id() == id)) addUnstartedMember(id);
         apply(new Command.MemberAttributes(id, "m" + id, List.of("http://client:" + id)));
     }
 

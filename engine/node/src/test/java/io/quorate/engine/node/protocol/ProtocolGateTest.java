@@ -16,7 +16,7 @@ import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
@@ -25,35 +25,33 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Member 1 is the local member. Member 2 uses etcd's peer protocol, and member 3 does not. */
+/** Member 1 is the local member. */
 final class ProtocolGateTest {
     private static final int ELECTION_TICKS = 10;
     private static final Command COMPACT = new Command.Compact(1, false);
 
     private final StateStore store = new MemoryStorageProvider().openState(TestStorage.env(null));
-    private final StateMachine state = StateMachine.open(store);
+    private final StateWriter state = StateWriter.open(store);
     private final ProtocolNegotiator negotiator =
-            new ProtocolNegotiator(1, 2, ELECTION_TICKS, state);
-    private final ProtocolGate gate = new ProtocolGate(state, negotiator, id -> id == 2);
+            new ProtocolNegotiator(1, 3, ELECTION_TICKS, state);
+    private final ProtocolGate gate = new ProtocolGate(state, negotiator);
 
-    /** A request is a version, -1 for a legacy peer, or empty for a silent one. */
+    /** A request is a version, -1 for etcd, or empty for a silent one. */
     @ParameterizedTest
     @CsvSource({
-        "0,2,2,2", "0,2,3,2", "0,2,,", "0,2,-1,", "0,2,0,",
-        "1,2,2,2", "1,2,0,0", "1,2,-1,", "1,0,-1,", "1,0,,",
-        "2,2,2,", "2,3,3,", "2,2,-1,", "2,0,,0", "2,0,-1,0"
+        "0,3,3,3", "0,3,4,3", "0,3,,", "0,3,-1,", "0,3,0,", "0,3,2,",
+"3,3,3,", "3,4,4,", "3,3,-1,", "3,0,,0", "3,0,-1,0"
     })
     void nextVersionFollowsTheRequests(int version, Integer second, Integer third, Integer next) {
         startCluster(version);
@@ -66,8 +64,8 @@ final class ProtocolGateTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"-1,false", "2,false", "0,true", "3,true"})
-    void leaderOfAnEarlierBuildIsNotReplacedEarly(int request, boolean tolerates) {
+    @CsvSource({"-1,false",  "0,true", "3,true"})
+    void etcdLeaderIsNotReplacedEarly(int request, boolean tolerates) {
         startCluster(0);
         receiveRequest(2, request);
 
@@ -77,9 +75,9 @@ final class ProtocolGateTest {
     @Test
     void requestOfASilentMemberExpires() {
         startCluster(0);
-        receiveRequest(3, 2);
+        receiveRequest(3, 3);
         for (int i = 0; i <= ELECTION_TICKS; i++) negotiator.tick();
-        receiveRequest(2, 2);
+        receiveRequest(2, 3);
 
         assertEquals(OptionalInt.empty(), negotiator.nextVersion());
     }
@@ -88,26 +86,23 @@ final class ProtocolGateTest {
     void memberThatNeverStartedDoesNotPreventARaise() {
         startCluster(0);
         addMember(4);
-        receiveRequest(2, 2);
-        receiveRequest(3, 2);
+        receiveRequest(2, 3);
+        receiveRequest(3, 3);
 
-        assertEquals(OptionalInt.of(2), negotiator.nextVersion());
+        assertEquals(OptionalInt.of(3), negotiator.nextVersion());
     }
 
     @ParameterizedTest
     @CsvSource({
-        "0,2,0,false", "0,2,1,true", "0,2,2,true", "0,3,0,true",
-        "1,2,0,true", "1,3,0,false", "1,3,1,false", "1,3,2,true",
-        "2,2,0,false", "2,2,1,true", "2,2,2,true", "2,3,0,true"
+        "0,0,false", "0,1,true", "0,3,true", "3,0,false", "3,1,true", "3,3,true"
     })
-    void entriesAreRestrictedIfALegacyPeerMustNotApplyThem(
-            int version, long to, int requiredProtocol, boolean restricted) {
+    void entriesAreRestrictedIfEtcdMustNotApplyThem(int version, int requiredProtocol, boolean restricted) {
         startCluster(version);
         byte[] data = CommandCodec.encode(1, COMPACT, Caller.ANONYMOUS);
         if (requiredProtocol > 0) data = CommandCodec.withRequiredProtocol(data, requiredProtocol);
         for (MessageType type : List.of(MessageType.APP, MessageType.PROP)) {
             byte[] bytes =
-                    RaftMessageCodec.encode(gate.wrap(message(type, to, 100, data)).orElseThrow());
+                    RaftMessageCodec.encode(gate.wrap(message(type, 2, 100, data)).orElseThrow());
 
             assertEquals(type.ordinal() + (restricted ? 64 : 0), bytes[1]);
             assertEquals(type, RaftMessageCodec.decode(bytes).type());
@@ -115,24 +110,23 @@ final class ProtocolGateTest {
     }
 
     @Test
-    void entryThatChangesTheVersionRequiresVersion2() {
-        for (int version : new int[] {0, 2}) {
+    void entryThatChangesTheVersionRequiresNativeMode() {
+        for (int version : new int[] {0, 3}) {
             byte[] data = CommandCodec.encode(1, setVersion(version), Caller.ANONYMOUS);
-            assertEquals(2, CommandCodec.requiredProtocol(data));
+            assertEquals(3, CommandCodec.requiredProtocol(data));
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"0,2,false", "1,2,true", "2,2,true", "0,3,true", "1,3,false", "2,3,true"})
-    void snapshotIsRestrictedUnlessALegacyPeerHasItsVersion(
-            int version, long to, boolean restricted) {
-        Message snapshot = message(MessageType.SNAP, to, 0, new byte[0]);
+    @CsvSource({"0,false", "3,true"})
+    void snapshotIsRestrictedUnlessItHasVersion0(int version, boolean restricted) {
+        Message snapshot = message(MessageType.SNAP, 2, 0, new byte[0]);
         assertEquals(restricted, gate.wrapSnapshot(snapshot, version).restricted());
     }
 
     @Test
     void entriesBeforeAReturnToVersion0AreNotSent() {
-        startCluster(2);
+        startCluster(3);
         apply(setVersion(0));
         long index = state.applied().index();
 
@@ -141,38 +135,31 @@ final class ProtocolGateTest {
         assertTrue(gate.wrap(message(MessageType.APP, 2, index, new byte[0])).isPresent());
     }
 
+
+
+    @Test
+    void nativeProposalIsDroppedWhileEtcdIsAMember() {
+        startCluster(0);
+        byte[] data = CommandCodec.encode(1, setVersion(3), Caller.ANONYMOUS);
+        Envelope proposal = Envelope.of(message(MessageType.PROP, 1, 0, data), true);
+        assertTrue(gate.accept(3, proposal));
+        receiveRequest(2, Envelope.NO_VERSION);
+        assertFalse(gate.accept(3, proposal));
+    }
+
     @ParameterizedTest
-    @CsvSource({"0,2,true", "0,3,false", "1,2,false", "1,3,true"})
-    void entriesOfALegacyLeaderAreAcceptedOnlyAtItsVersion(
-            int version, long from, boolean accepted) {
-        startCluster(version);
-        Message append = message(MessageType.APP, 1, 0, new byte[0]);
-
-        assertEquals(accepted, gate.accept(from, Envelope.of(append, false)));
-    }
-
-    @Test
-    void newMemberAtVersion0RejectsALogThatStartsAtVersion1() {
-        state.initializeProtocol(EtcdApplySettings.DEFAULT);
-        Message append = message(MessageType.APP, 1, 0, new byte[0]);
-
-        assertFalse(gate.accept(3, new Envelope(append, false, 1, 2)));
-        assertTrue(gate.accept(3, new Envelope(append, true, 2, 2)));
-    }
-
-    @Test
-    void storeAndSnapshotOfALaterVersionAreRejected() throws IOException {
-        var later =
-                new ClusterProtocol(ClusterProtocol.LATEST + 1, 0, 0, EtcdApplySettings.DEFAULT);
-        state.putMeta(ClusterProtocol.META_KEY, later.encode());
+    @ValueSource(ints = {2, ClusterProtocol.LATEST + 1})
+    void storeAndSnapshotOfAnUnsupportedVersionAreRejected(int version) throws IOException {
+        var protocol = new ClusterProtocol(version, 0, 0, EtcdApplySettings.DEFAULT);
+        state.putMeta(ClusterProtocol.META_KEY, protocol.encode());
         state.commit(StateStore.Durability.SYNC).join();
         var snapshot = new ByteArrayOutputStream();
-        try (var view = state.view()) {
+        try (var view = state.storage().view()) {
             SnapshotStreamCodec.write(view, snapshot);
         }
 
         assertThrows(
-                StorageException.IncompatibleFormatException.class, () -> StateMachine.open(store));
+                StorageException.IncompatibleFormatException.class, () -> StateWriter.open(store));
         try (var installer = state.beginInstall(new LogPosition(9, 1))) {
             var in = new ByteArrayInputStream(snapshot.toByteArray());
             assertThrows(
@@ -181,7 +168,7 @@ final class ProtocolGateTest {
     }
 
     private void startCluster(int version) {
-        if (version != ClusterProtocol.LEGACY) state.initializeProtocol(EtcdApplySettings.DEFAULT);
+        
         for (long id = 1; id <= 3; id++) {
             addMember(id);
             apply(new Command.MemberAttributes(id, "m" + id, List.of("http://c" + id)));
@@ -207,7 +194,7 @@ final class ProtocolGateTest {
         Message response = message(MessageType.HEARTBEAT_RESP, 1, 0, new byte[0]);
         byte[] bytes =
                 RaftMessageCodec.encode(
-                        new Envelope(response, false, Envelope.NO_VERSION, version));
+                        new Envelope(response, false, version));
         assertTrue(gate.accept(from, RaftMessageCodec.decodeEnvelope(bytes)));
     }
 

@@ -19,7 +19,6 @@ import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -92,14 +91,13 @@ final class ClusterProbe {
                             .orElseThrow(() ->
                                     new IOException("response has no X-Etcd-Cluster-ID header"));
             List<Member> members = MemberJson.readList(response.body());
-            boolean legacyLog =
-                    joining && checkVersions(client, peer, response) == ClusterProtocol.LEGACY;
-            return new ExistingCluster(Long.parseUnsignedLong(clusterId, 16), members, legacyLog);
+            if (joining) checkVersions(client, peer, response);
+            return new ExistingCluster(Long.parseUnsignedLong(clusterId, 16), members);
         }
     }
 
-    /** Rejects a cluster that is too new, and returns its protocol version. */
-    private int checkVersions(HttpClient client, MemberUrl peer, Response members)
+    /** Rejects a cluster whose version or protocol version this build does not support. */
+    private void checkVersions(HttpClient client, MemberUrl peer, Response members)
             throws IOException {
         Response versions = get(client, peer, "/version");
         if (versions.status() == 200
@@ -111,19 +109,14 @@ final class ClusterProbe {
                     "incompatible with current running cluster: it has version %s, but this build supports only versions up to %s; upgrade this member, or downgrade the cluster"
                             .formatted(version, ServerVersion.CLUSTER));
         }
-        Optional<String> header = members.header(ExistingCluster.PROTOCOL_HEADER);
-        if (header.isEmpty()) {
-            // The peer does not negotiate, so its transport determines its version.
-            boolean usesEtcdProtocol = get(client, peer, "/raft").status() != 404;
-            return usesEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LEGACY;
-        }
-        int protocolVersion = Integer.parseInt(header.get());
-        if (protocolVersion > ClusterProtocol.LATEST) {
+        // etcd does not send the header.
+ int protocolVersion = members.header(ExistingCluster.PROTOCOL_HEADER).map(Integer::parseInt).orElse(ClusterProtocol.ETCD);
+ if (!ClusterProtocol.isSupported(protocolVersion)) {
             throw new ConfigException(
                     "incompatible with current running cluster: "
                             + ClusterProtocol.unsupportedMessage(protocolVersion));
         }
-        return protocolVersion;
+        
     }
 
     private Response get(HttpClient client, MemberUrl peer, String path) throws IOException {

@@ -1,19 +1,21 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.discovery.TokenStore;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.command.Command.Compare;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
-
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -65,7 +67,7 @@ final class KvTokenStore implements TokenStore {
     public TokenState read(String token) {
         await(node.readBarrier());
         byte[] prefix = key(token, "");
-        var result = node.state().range(RangeQuery.range(prefix, prefixEnd(prefix)));
+        var result = node.state().kv().range(RangeQuery.range(prefix, prefixEnd(prefix)));
         Optional<Entry> sizeEntry =
                 result.kvs().stream()
                         .map(kv -> toEntry(kv, prefix.length))
@@ -94,29 +96,28 @@ final class KvTokenStore implements TokenStore {
 
     @Override
     public boolean put(String token, String id, String value, boolean mustNotExist) {
-        List<KeyValue> size = node.state().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
+        List<KeyValue> size = node.state().kv().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
         long lease = size.isEmpty() ? 0 : size.getFirst().lease();
         return put(key(token, MEMBERS_PREFIX + id), value, lease, mustNotExist);
     }
 
     private boolean put(byte[] key, String value, long lease, boolean mustNotExist) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
-        Command.Put put = new Command.Put(key, bytes, lease, false, false, false);
+        Command.Put put = new Command.Put(key, bytes, lease);
         Compare keyIsAbsent =
-                new Compare(
-                        key, EMPTY, Command.Target.CREATE, Command.CompareResult.EQUAL, 0, EMPTY);
+                Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.CREATE).setResult(CompareResult.EQUAL).setCreateRevision(0).build();
         Result result =
                 propose(
                         new Command.Txn(
                                 mustNotExist ? List.of(keyIsAbsent) : List.of(),
-                                List.of(new Command.PutOp(put)),
+                                List.of(put),
                                 List.of()));
         return ((Result.Txn) result).succeeded();
     }
 
     @Override
     public void delete(String token, String id) {
-        propose(new Command.DeleteRange(key(token, MEMBERS_PREFIX + id), EMPTY, false));
+        propose(new Command.DeleteRange(key(token, MEMBERS_PREFIX + id), EMPTY));
     }
 
     @Override

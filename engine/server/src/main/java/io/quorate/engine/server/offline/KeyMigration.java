@@ -3,7 +3,7 @@ package io.quorate.engine.server.offline;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyRecords;
@@ -13,15 +13,13 @@ import io.quorate.engine.v2store.V2Node;
 import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2Store;
+import io.quorate.engine.v2store.V2StoreReader;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -35,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies v2 keys to the v3 key space in the data directory of a stopped member. The v2 keys are
@@ -91,7 +90,7 @@ public final class KeyMigration {
 
     private int run(StoppedMember member) throws IOException {
         List<KeyValue> puts;
-        try (StateMachine state = StateMachine.open(member.state())) {
+        try (StateWriter state = StateWriter.open(member.state())) {
             replayLog(member, state);
             collectKeys(state.v2Store());
             convertedKeys.sort(Comparator.comparingLong(KeyValue::modRevision));
@@ -105,7 +104,7 @@ public final class KeyMigration {
      * Applies the remaining log entries of a member that was killed. Fails in a multi-member
      * cluster, where they may be uncommitted.
      */
-    private void replayLog(StoppedMember member, StateMachine state) {
+    private void replayLog(StoppedMember member, StateWriter state) {
         long unappliedCount = member.log().lastIndex() - state.applied().index();
         if (unappliedCount <= 0) return;
         if (LogReplayer.membersAfterReplay(member.log(), state).size() > 1) {
@@ -120,7 +119,7 @@ public final class KeyMigration {
 
     // ---- reading
 
-    private void collectKeys(V2Store v2Store) throws IOException {
+    private void collectKeys(V2StoreReader v2Store) throws IOException {
         List<PathNode> nodes = nodesToMigrate(v2Store);
         if (request.transformer.isEmpty()) {
             nodes.forEach(this::convertNode);
@@ -139,7 +138,7 @@ public final class KeyMigration {
      * Returns the nodes to migrate in pre-order. Iterative, so that the depth is not limited by the
      * stack.
      */
-    private List<PathNode> nodesToMigrate(V2Store v2Store) {
+    private List<PathNode> nodesToMigrate(V2StoreReader v2Store) {
         List<PathNode> nodes = new ArrayList<>();
         Deque<PathNode> pending = new ArrayDeque<>();
         pending.push(
@@ -177,7 +176,7 @@ public final class KeyMigration {
      * Returns the puts for the keys that are new or have a different value, with their revisions
      * and versions.
      */
-    private List<KeyValue> computePuts(StateMachine state) {
+    private List<KeyValue> computePuts(StateWriter state) {
         long baseRevision = state.revision() == 1 ? 0 : state.revision();
         Map<ByteBuffer, KeyValue> latestByKey = new HashMap<>();
         List<KeyValue> puts = new ArrayList<>();
@@ -212,8 +211,8 @@ public final class KeyMigration {
         return puts;
     }
 
-    private static @Nullable KeyValue currentKeyValue(StateMachine state, byte[] key) {
-        List<KeyValue> existing = state.range(RangeQuery.single(key)).kvs();
+    private static @Nullable KeyValue currentKeyValue(StateWriter state, byte[] key) {
+        List<KeyValue> existing = state.kv().range(RangeQuery.single(key)).kvs();
         return existing.isEmpty() ? null : existing.getFirst();
     }
 

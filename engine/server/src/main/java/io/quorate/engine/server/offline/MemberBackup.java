@@ -6,11 +6,13 @@ import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.StagedDataDirectory;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.HardState;
@@ -24,9 +26,6 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
-
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -34,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the data of a stopped member to a new data directory, which starts as a single-member
@@ -122,10 +122,10 @@ public final class MemberBackup {
         copy(from.state(), state);
         Result result;
         Member self;
-        try (StateMachine stateMachine = StateMachine.open(state)) {
+        try (StateWriter stateMachine = StateWriter.open(state)) {
             LogReplayer.replay(from.log(), stateMachine, this::shouldReplay);
             self = findLocalMember(stateMachine, from.log().identity());
-            result = new Result(stateMachine.keyCount(), stateMachine.v2Store().index(), v3Omitted);
+            result = new Result(stateMachine.kv().keyCount(), stateMachine.v2Store().index(), v3Omitted);
         }
         makeSingleMemberCluster(self, state, log);
         return result;
@@ -141,6 +141,10 @@ public final class MemberBackup {
                         installer.put(keyspace, cursor.key(), cursor.value());
                     }
                     v3Omitted |= !included && keyspace.equals(Keyspaces.KEY) && cursor.next();
+                }
+                if (!included && keyspace.equals(Keyspaces.META)) {
+                    // The protocol version selects the rules by which the log is replayed.
+                    installer.put(keyspace, MetaStore.key(ClusterProtocol.META_KEY), ClusterProtocol.load(view).encode());
                 }
             }
             installer.commit();
@@ -164,8 +168,8 @@ public final class MemberBackup {
         return included;
     }
 
-    private Member findLocalMember(StateMachine state, @Nullable LogIdentity identity) {
-        return state.members().stream()
+    private Member findLocalMember(StateWriter state, @Nullable LogIdentity identity) {
+        return state.membership().members().stream()
                 .filter(member -> identity != null && member.id() == identity.memberId())
                 .findFirst()
                 .orElseThrow(() ->

@@ -18,7 +18,7 @@ import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberLock;
 import io.quorate.engine.server.storage.MemberReplacement;
 import io.quorate.engine.server.storage.Progress;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.spi.storage.HardState;
@@ -28,7 +28,6 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-
 import java.io.BufferedOutputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -150,7 +149,7 @@ public final class MemberRollback {
     /** Recovers from a crash as a starting member would, and checks the protocol version. */
     private CheckedMember recoverAndCheck() throws IOException {
         try (StoppedMember member = openMember();
-                StateMachine state = StateMachine.open(member.state())) {
+                StateWriter state = StateWriter.open(member.state())) {
             RaftLog log = member.log();
             if (log.lastIndex() == 0 && state.applied().index() == 0) {
                 throw new ConfigException(
@@ -177,7 +176,7 @@ public final class MemberRollback {
             }
             return new CheckedMember(
                     identity,
-                    state.clusterVersion(),
+                    state.membership().clusterVersion(),
                     new MemberDescriptor(
                             member.logPlugin().name(),
                             member.statePlugin().name(),

@@ -9,7 +9,7 @@ import io.quorate.engine.server.compat.EtcdV2State;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DiskSpace;
 import io.quorate.engine.server.storage.Progress;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.membership.Membership;
 import io.quorate.engine.v2store.V2Store;
@@ -21,7 +21,6 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,7 +130,7 @@ final class MemberConverter {
     void writeTo(RaftLog log, StateStore state) throws IOException {
         try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
             var trialLoad =
-                    CompletableFuture.runAsync(() -> StateMachine.open(database).close(), executor);
+                    CompletableFuture.runAsync(() -> StateWriter.open(database).close(), executor);
             long totalBytes = member.logBytes() + member.database().sizeInBytes();
             var progress = new Progress("converting etcd data", totalBytes);
             writeState(state, progress);

@@ -14,10 +14,6 @@ import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Bootstrap;
 import io.quorate.engine.server.config.ServerConfig.Cluster;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,6 +22,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests bootstrapping a cluster whose members do not know each other's addresses in advance. */
 @Tag("ci")
@@ -132,7 +130,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
 
     private static Set<String> memberNames(EtcdServer server) {
         Set<String> names = new TreeSet<>();
-        server.node().state().members().forEach(member -> names.add(member.name()));
+        server.node().state().membership().members().forEach(member -> names.add(member.name()));
         return names;
     }
 }

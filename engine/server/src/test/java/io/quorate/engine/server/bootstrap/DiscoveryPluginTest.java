@@ -17,18 +17,16 @@ import io.quorate.engine.server.config.ServerConfig.Cluster;
 import io.quorate.engine.server.config.ServerConfig.Limits;
 import io.quorate.engine.server.config.ServerConfig.Raft;
 import io.quorate.engine.server.config.ServerConfig.Storage;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests bootstrapping with a third-party discovery plugin. */
 @Timeout(120)
@@ -57,7 +55,7 @@ class DiscoveryPluginTest {
         try (EtcdServer server = EtcdServer.start(config("plugins", Map.of("region", "eu")))) {
             server.ready().get(60, TimeUnit.SECONDS);
             assertEquals(id, server.node().memberId());
-            assertEquals("a", server.node().state().members().getFirst().name());
+            assertEquals("a", server.node().state().membership().members().getFirst().name());
         }
         try (EtcdServer server = EtcdServer.start(config("none", Map.of()))) {
             server.ready().get(60, TimeUnit.SECONDS);

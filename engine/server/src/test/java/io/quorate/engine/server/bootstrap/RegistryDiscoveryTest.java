@@ -31,13 +31,6 @@ import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.tck.DiscoveryContract;
 import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
-
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -48,6 +41,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the discovery TCK for the {@code url} plugin against the built-in discovery registry. */
 class RegistryDiscoveryTest extends DiscoveryContract {
@@ -139,7 +137,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                 TestDiscoveryEnv.of("a", List.of("http://a:1"), discoveryPlugin("token"), settings);
         assertEquals("a=http://a:1", discoveryPlugin("token").discover(env).toString());
         assertTrue(
-                service.node().state().leases().stream()
+                service.node().state().leases().all().stream()
                         .anyMatch(lease -> lease.ttl() == TokenLimits.DEFAULT.ttl().toSeconds()));
     }
 

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Snapshot;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Member;
@@ -19,14 +19,6 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -36,6 +28,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests which data is stored in the JSON part of a snapshot and which in the bbolt file. {@code
@@ -47,8 +45,8 @@ final class EtcdSnapshotFormatTest {
             new ConfState(List.of(1L), List.of(LEARNER_ID), List.of(), List.of(), false);
 
     @TempDir Path directory;
-    private StateMachine sender;
-    private StateMachine receiver;
+    private StateWriter sender;
+    private StateWriter receiver;
     private EtcdSnapshotFormat format;
 
     @BeforeEach
@@ -61,7 +59,7 @@ final class EtcdSnapshotFormatTest {
         apply(new Command.MemberRemove(3));
         apply(new Command.MemberAttributes(1, "one", List.of("http://c")));
         apply(new Command.LeaseGrant(7, 60));
-        apply(new Command.Put(new byte[] {1}, new byte[] {2}, 7, false, false, false));
+        apply(new Command.Put(new byte[] {1}, new byte[] {2}, 7));
         apply(
                 new Command.V2Write(
                         new V2Command.Create(
@@ -83,12 +81,12 @@ final class EtcdSnapshotFormatTest {
         assertEquals(
                 inJson, new String(snapshotJson(), StandardCharsets.UTF_8).contains("old key"));
         assertEquals(sender.v2Store().hash(), receiver.v2Store().hash());
-        assertEquals(sender.hashKv(0), receiver.hashKv(0));
-        assertEquals(sender.leases(), receiver.leases());
-        assertEquals(sender.members(), receiver.members());
-        assertEquals(Optional.of(version), receiver.clusterVersion());
-        assertTrue(receiver.isRemovedMember(3));
-        try (ReadView view = receiver.view()) {
+        assertEquals(sender.kv().hashKv(0), receiver.kv().hashKv(0));
+        assertEquals(sender.leases().all(), receiver.leases().all());
+        assertEquals(sender.membership().members(), receiver.membership().members());
+        assertEquals(Optional.of(version), receiver.membership().clusterVersion());
+        assertTrue(receiver.membership().isRemoved(3));
+        try (ReadView view = receiver.storage().view()) {
             assertTrue(ClusterProtocol.load(view).isEtcdCompatible());
         }
         assertFalse(Files.exists(directory.resolve("incoming.db")));
@@ -113,13 +111,13 @@ final class EtcdSnapshotFormatTest {
     @Test
     void membersAreReadFromJsonUpToEtcd35() throws IOException {
         apply(new Command.ClusterVersion("3.5.0"));
-        List<Member> members = sender.members();
+        List<Member> members = sender.membership().members();
         byte[] json = snapshotJson();
         addMember(4);
 
         transferSnapshot(sender.applied().index(), CONF_STATE, json);
 
-        assertEquals(members, receiver.members());
+        assertEquals(members, receiver.membership().members());
     }
 
     @Test
@@ -166,25 +164,25 @@ final class EtcdSnapshotFormatTest {
         assertEquals(0, receiver.applied().index());
     }
 
-    private StateMachine newStateMachine() {
+    private StateWriter newStateMachine() {
         StorageProvider memoryProvider =
                 ServiceLoader.load(StorageProvider.class).stream()
                         .map(ServiceLoader.Provider::get)
                         .filter(plugin -> plugin.name().equals("memory"))
                         .findAny()
                         .orElseThrow();
-        return StateMachine.open(memoryProvider.openState(TestStorageEnv.forDirectory(directory)));
+        return StateWriter.open(memoryProvider.openState(TestStorageEnv.forDirectory(directory)));
     }
 
     private byte[] snapshotJson() throws IOException {
-        try (ReadView view = sender.view()) {
+        try (ReadView view = sender.storage().view()) {
             return format.data(view);
         }
     }
 
     private void transferSnapshot(long index, ConfState confState, byte[] json) throws IOException {
         var body = new ByteArrayOutputStream();
-        try (ReadView view = sender.view();
+        try (ReadView view = sender.storage().view();
                 SnapshotInstaller installer = receiver.beginInstall(new LogPosition(index, 1))) {
             format.write(view, body);
             format.read(

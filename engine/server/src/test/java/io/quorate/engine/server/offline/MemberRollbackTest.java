@@ -12,7 +12,7 @@ import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Caller;
@@ -25,12 +25,6 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider.Part;
-
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +33,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the Raft state that a rollback hands to etcd. {@code InPlaceMigrationIT} runs etcd. */
 @Timeout(120)
@@ -162,7 +160,7 @@ class MemberRollbackTest {
                 StateStore store =
                         stores.openState(
                                 stores.requireDurablePlugin(Part.STATE), layout.stateDir());
-                StateMachine state = StateMachine.open(store)) {
+                StateWriter state = StateWriter.open(store)) {
             var self =
                     new Member(IDENTITY.memberId(), "a", List.of("http://a:1"), List.of(), false);
             state.apply(new Command.MemberAdd(self), new LogPosition(9, 2));

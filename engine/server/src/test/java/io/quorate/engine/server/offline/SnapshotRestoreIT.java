@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.http.server.ConfigException;
@@ -21,19 +20,10 @@ import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig.Storage;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.v2store.V2Node;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.spi.storage.StorageException;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
-
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -46,6 +36,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests restoring new members from the snapshot of an in-process member. */
 @Timeout(120)
@@ -126,9 +123,9 @@ class SnapshotRestoreIT {
             source.saveSnapshot(snapshot);
         }
         try (BoltFile file = BoltFile.open(snapshot);
-                StateMachine state = StateMachine.open(new BoltStateStore(file))) {
-            assertEquals(hash, state.hashKv(0).hash());
-            assertEquals(30, state.hashKv(0).compactRevision());
+                StateWriter state = StateWriter.open(new BoltStateStore(file))) {
+            assertEquals(hash, state.kv().hashKv(0).hash());
+            assertEquals(30, state.kv().hashKv(0).compactRevision());
         }
     }
 
@@ -190,7 +187,7 @@ class SnapshotRestoreIT {
                                 Optional.empty(),
                                 Map.of(),
                                 Duration.ofSeconds(10));
-                StateMachine state = StateMachine.open(offlineState.store())) {
+                StateWriter state = StateWriter.open(offlineState.store())) {
             var found = (V2Result.Found) state.v2Store().get("/1/message");
             assertEquals("<b> & \"ü\" 😀", ((V2Node.File) found.node()).value());
             assertEquals(50, state.v2Store().index());

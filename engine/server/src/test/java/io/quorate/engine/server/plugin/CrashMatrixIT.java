@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.HardState;
@@ -18,12 +18,6 @@ import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,6 +27,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Crash-tests the state machine on every pair of log and state plugins. Power is cut at successive
@@ -134,12 +132,12 @@ class CrashMatrixIT {
         boolean runUntilCrash(SimulatedDisk disk) {
             RaftLog log = null;
             StateStore store = null;
-            StateMachine state = null;
+            StateWriter state = null;
             try {
                 log = logProvider.openLog(env(LOG_DIR, disk, logProvider, Part.LOG));
                 store = stateProvider.openState(env(STATE_DIR, disk, stateProvider, Part.STATE));
-                state = StateMachine.open(store);
-                StateMachine oracle = recover(log, state);
+                state = StateWriter.open(store);
+                StateWriter oracle = recover(log, state);
                 for (int i = 1; i <= STEPS; i++) {
                     runRandomStep(log, state, oracle);
                     if (i % STEPS_PER_COMPARISON == 0) assertStatesEqual(oracle, state);
@@ -159,7 +157,7 @@ class CrashMatrixIT {
             }
         }
 
-        private StateMachine recover(RaftLog log, StateMachine state) {
+        private StateWriter recover(RaftLog log, StateWriter state) {
             long baseIndex = log.baseIndex();
             long lastIndex = log.lastIndex();
             assertTrue(
@@ -175,17 +173,17 @@ class CrashMatrixIT {
             // Unacknowledged entries may be lost, and then never reappear.
             while (entries.size() > lastIndex) entries.removeLast();
             acknowledgedCount = entries.size();
-            StateMachine oracle = StateMachine.open(openInMemoryStore());
+            StateWriter oracle = StateWriter.open(openInMemoryStore());
             for (int i = 1; i <= lastIndex; i++) apply(oracle, i);
             for (long i = state.applied().index() + 1; i <= lastIndex; i++) apply(state, i);
             assertStatesEqual(oracle, state);
             assertTrue(state.revision() >= revision, "the revision decreased");
             assertTrue(
-                    state.compactRevision() >= compactRevision, "the compact revision decreased");
+                    state.kv().compactRevision() >= compactRevision, "the compact revision decreased");
             return oracle;
         }
 
-        private void runRandomStep(RaftLog log, StateMachine state, StateMachine oracle) {
+        private void runRandomStep(RaftLog log, StateWriter state, StateWriter oracle) {
             int roll = random.nextInt(100);
             if (roll < 50) propose(log, state, oracle, 1 + random.nextInt(4));
             else if (roll < 70) state.compactStep(1 + random.nextInt(6));
@@ -194,16 +192,16 @@ class CrashMatrixIT {
                 state.commit(Durability.SYNC); // not awaited, so it overlaps later steps
             } else if (roll < 94) await(state.commit(Durability.SYNC));
             else if (roll < 97) log.compact(syncAndGetAppliedIndex(state));
-            else state.defragment();
+            else state.storage().defragment();
         }
 
-        private long syncAndGetAppliedIndex(StateMachine state) {
+        private long syncAndGetAppliedIndex(StateWriter state) {
             await(state.commit(Durability.SYNC));
             return state.applied().index();
         }
 
         /** Appends, syncs and applies writes, which count as acknowledged on return. */
-        private void propose(RaftLog log, StateMachine state, StateMachine oracle, int count) {
+        private void propose(RaftLog log, StateWriter state, StateWriter oracle, int count) {
             List<LogEntry> batch = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 byte[] data = ByteBuffer.allocate(8).putLong(random.nextLong()).array();
@@ -217,10 +215,10 @@ class CrashMatrixIT {
             }
             acknowledgedCount = entries.size();
             revision = state.revision();
-            compactRevision = state.compactRevision();
+            compactRevision = state.kv().compactRevision();
         }
 
-        private void apply(StateMachine state, long index) {
+        private void apply(StateWriter state, long index) {
             Command command = deriveCommand(entries.get((int) index - 1), state);
             try {
                 state.apply(command, new LogPosition(index, 1));
@@ -232,17 +230,17 @@ class CrashMatrixIT {
         /**
          * Derives a command from the entry and the state alone, so that replay is deterministic.
          */
-        private static Command deriveCommand(byte[] data, StateMachine state) {
+        private static Command deriveCommand(byte[] data, StateWriter state) {
             Random random = new Random(ByteBuffer.wrap(data).getLong());
             byte[] key = {(byte) ('a' + random.nextInt(12))};
             byte[] end = {(byte) (key[0] + 1 + random.nextInt(3))};
             long lease = random.nextInt(4) == 0 ? 1 + random.nextInt(3) : 0;
             return switch (random.nextInt(12)) {
-                case 0 -> new Command.DeleteRange(key, end, false);
+                case 0 -> new Command.DeleteRange(key, end);
                 case 1 -> new Command.LeaseGrant(1 + random.nextInt(3), 1000);
                 case 2 -> new Command.LeaseRevoke(1 + random.nextInt(3));
                 case 3, 4 -> {
-                    long from = Math.max(0, state.compactRevision());
+                    long from = Math.max(0, state.kv().compactRevision());
                     long span = Math.max(1, state.revision() - from);
                     yield new Command.Compact(from + random.nextLong(span) + 1, false);
                 }
@@ -250,8 +248,8 @@ class CrashMatrixIT {
                         new Command.Txn(
                                 List.of(),
                                 List.of(
-                                        new Command.PutOp(randomPut(key, 0, random)),
-                                        new Command.PutOp(randomPut(new byte[] {'z'}, 0, random))),
+                                        randomPut(key, 0, random),
+                                        randomPut(new byte[] {'z'}, 0, random)),
                                 List.of());
                 default -> randomPut(key, lease, random);
             };
@@ -260,16 +258,16 @@ class CrashMatrixIT {
         private static Command.Put randomPut(byte[] key, long lease, Random random) {
             byte[] value = new byte[random.nextInt(random.nextInt(8) == 0 ? 3000 : 200)];
             random.nextBytes(value);
-            return new Command.Put(key, value, lease, false, false, false);
+            return new Command.Put(key, value, lease);
         }
 
-        private static void assertStatesEqual(StateMachine oracle, StateMachine state) {
+        private static void assertStatesEqual(StateWriter oracle, StateWriter state) {
             assertEquals(oracle.applied(), state.applied());
             assertEquals(oracle.revision(), state.revision());
-            assertEquals(oracle.compactRevision(), state.compactRevision());
-            assertEquals(oracle.leases(), state.leases());
-            if (state.compactRevision() < state.revision()) {
-                assertEquals(oracle.hashKv(0), state.hashKv(0));
+            assertEquals(oracle.kv().compactRevision(), state.kv().compactRevision());
+            assertEquals(oracle.leases().all(), state.leases().all());
+            if (state.kv().compactRevision() < state.revision()) {
+                assertEquals(oracle.kv().hashKv(0), state.kv().hashKv(0));
             }
         }
     }

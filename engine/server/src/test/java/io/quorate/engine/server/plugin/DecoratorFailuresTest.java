@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.watch.WatchMessage;
@@ -30,15 +30,13 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.TestStorageEnv;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
-
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
 class DecoratorFailuresTest {
     private static final StorageProvider MEMORY =
@@ -67,19 +65,19 @@ class DecoratorFailuresTest {
     @Test
     void failedReadNamesThePluginAndAffectsNoOtherRequest() {
         try (StateStore store = plugin.openState(TestStorageEnv.forDirectory(directory))) {
-            try (StateMachine state = StateMachine.open(store)) {
+            try (StateWriter state = StateWriter.open(store)) {
                 put(state);
             }
             // A new state machine has nothing cached.
-            try (StateMachine state = StateMachine.open(store)) {
+            try (StateWriter state = StateWriter.open(store)) {
                 for (Runnable readFault : List.of(BUG, MISSING_CLASS)) {
                     fault = readFault;
-                    assertNamesPlugin(() -> state.range(RangeQuery.single(KEY)));
-                    assertNamesPlugin(() -> state.hashKv(0));
+                    assertNamesPlugin(() -> state.kv().range(RangeQuery.single(KEY)));
+                    assertNamesPlugin(() -> state.kv().hashKv(0));
                     assertNamesPlugin(() -> firstWatchResult(state));
                 }
                 fault = NO_FAULT;
-                assertEquals(1, state.range(RangeQuery.single(KEY)).kvs().size());
+                assertEquals(1, state.kv().range(RangeQuery.single(KEY)).kvs().size());
                 put(state);
                 assertInstanceOf(WatchMessage.Events.class, firstWatchResult(state));
             }
@@ -113,13 +111,13 @@ class DecoratorFailuresTest {
         assertTrue(message.startsWith("storage plugin \"acme+memory\" cannot "), message);
     }
 
-    private static void put(StateMachine state) {
+    private static void put(StateWriter state) {
         var position = new LogPosition(state.applied().index() + 1, 1);
-        state.apply(new Command.Put(KEY, KEY, 0, false, false, false), position);
+        state.apply(new Command.Put(KEY, KEY, 0), position);
         state.commit(Durability.SYNC).join();
     }
 
-    private static WatchMessage firstWatchResult(StateMachine state) {
+    private static WatchMessage firstWatchResult(StateWriter state) {
         try (WatchStream stream = state.watches().open(() -> {})) {
             stream.create(0, WatchQuery.key(KEY, 1));
             WatchMessage message = stream.next();

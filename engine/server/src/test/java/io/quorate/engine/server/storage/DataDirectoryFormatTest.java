@@ -9,15 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.LiveMember;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +19,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Opens a data directory of every format version. Add the fixtures of a new version with {@code
@@ -35,10 +33,12 @@ import java.util.zip.ZipInputStream;
  */
 @Timeout(120)
 class DataDirectoryFormatTest {
+    private static final int OLDEST_FORMAT = 2;
+
     @TempDir Path directory;
 
     static Stream<Arguments> fixtures() {
-        return IntStream.rangeClosed(1, MemberDescriptor.FORMAT)
+        return IntStream.rangeClosed(OLDEST_FORMAT, MemberDescriptor.FORMAT)
                 .boxed()
                 .flatMap(format ->
                         Stream.of("file", "xodus").map(name -> Arguments.of(format, name)));
@@ -74,7 +74,7 @@ class DataDirectoryFormatTest {
     })
     void unusableDescriptorIsRejectedByServerAndTools(String content, String expected)
             throws IOException {
-        MemberLayout layout = unpack(1, "file");
+        MemberLayout layout = unpackWithoutGuard();
         Files.writeString(MemberDescriptor.file(layout.memberDir()), content);
         assertRejected(expected);
         assertThrows(ConfigException.class, () -> DataDirectory.requireQuorateFormat(directory));
@@ -82,10 +82,10 @@ class DataDirectoryFormatTest {
         assertFalse(Files.exists(layout.walDir()));
     }
 
-    /** etcd used to start as an empty member on a directory of format 1. */
+    /** etcd starts as an empty member on a directory whose guards have been deleted. */
     @Test
     void directoryWithDataOfBothProgramsIsRejectedUntilOneIsMoved() throws Exception {
-        Path walDir = Files.createDirectory(unpack(1, "file").walDir());
+        Path walDir = Files.createDirectory(unpackWithoutGuard().walDir());
         Path segment = Files.createFile(walDir.resolve("0000000000000000-0000000000000000.wal"));
         assertRejected("holds data of both Quorate and etcd");
         Files.delete(segment);
@@ -99,6 +99,13 @@ class DataDirectoryFormatTest {
                 assertThrows(ConfigException.class, () -> new LiveMember(directory, "file").close())
                         .getMessage();
         assertTrue(message.contains(expected), message);
+    }
+
+    private MemberLayout unpackWithoutGuard() throws IOException {
+        MemberLayout layout = unpack(MemberDescriptor.FORMAT, "file");
+        Files.delete(layout.walDir().resolve(EtcdGuard.NAME));
+        Files.delete(layout.walDir());
+        return layout;
     }
 
     private MemberLayout unpack(int format, String plugin) throws IOException {

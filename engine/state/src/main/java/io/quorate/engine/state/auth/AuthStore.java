@@ -1,5 +1,8 @@
 package io.quorate.engine.state.auth;
 
+import io.quorate.api.proto.AuthRoleRevokePermissionRequest;
+import io.quorate.api.proto.AuthUserAddRequest;
+import io.quorate.api.proto.AuthUserChangePasswordRequest;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -12,7 +15,6 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -105,17 +107,15 @@ public final class AuthStore {
         switch (command) {
             case AuthCommand.Enable enable -> enable(batch);
             case AuthCommand.Disable disable -> disable(batch);
-            case AuthCommand.UserAdd add -> addUser(add, batch);
-            case AuthCommand.UserDelete(String name) -> deleteUser(name, batch);
-            case AuthCommand.UserChangePassword change -> changePassword(change, batch);
-            case AuthCommand.UserGrantRole(String user, String role) ->
-                    grantRole(user, role, protocol, batch);
-            case AuthCommand.UserRevokeRole(String user, String role) ->
-                    revokeRole(user, role, batch);
-            case AuthCommand.RoleAdd(String name) -> addRole(name, batch);
-            case AuthCommand.RoleDelete(String role) -> deleteRole(role, batch);
+            case AuthCommand.UserAdd(var add) -> addUser(add, batch);
+            case AuthCommand.UserDelete(var delete) -> deleteUser(delete.getName(), batch);
+            case AuthCommand.UserChangePassword(var change) -> changePassword(change, batch);
+            case AuthCommand.UserGrantRole(var grant) -> grantRole(grant.getUser(), grant.getRole(), protocol, batch);
+            case AuthCommand.UserRevokeRole(var revoke) -> revokeRole(revoke.getName(), revoke.getRole(), batch);
+            case AuthCommand.RoleAdd(var add) -> addRole(add.getName(), batch);
+            case AuthCommand.RoleDelete(var delete) -> deleteRole(delete.getRole(), batch);
             case AuthCommand.RoleGrantPermission grant -> grantPermission(grant, protocol, batch);
-            case AuthCommand.RoleRevokePermission revoke -> revokePermission(revoke, batch);
+            case AuthCommand.RoleRevokePermission(var revoke) -> revokePermission(revoke, batch);
             case AuthCommand.Status status -> {
                 return new Result.AuthStatus(revision, current.enabled(), current.revision());
             }
@@ -130,15 +130,15 @@ public final class AuthStore {
                 if (!current.enabled()) throw EtcdError.AUTH_NOT_ENABLED.exception();
                 return new Result.Authenticated(revision, current.revision(), index);
             }
-            case AuthCommand.UserGet(String name) -> {
-                return new Result.Names(revision, requireExistingUser(name).roles());
+            case AuthCommand.UserGet(var get) -> {
+ return new Result.Names(revision, requireExistingUser(get.getName()).roles());
             }
             case AuthCommand.UserList list -> {
                 return new Result.Names(revision, current.userNames());
             }
-            case AuthCommand.RoleGet(String role) -> {
+            case AuthCommand.RoleGet(var get) -> {
                 return new Result.Permissions(
-                        revision, AuthState.effectivePermissions(requireExistingRole(role)));
+                        revision, AuthState.effectivePermissions(requireExistingRole(get.getRole())));
             }
             case AuthCommand.RoleList list -> {
                 return new Result.Names(revision, current.roleNames());
@@ -167,11 +167,12 @@ public final class AuthStore {
         publish(false, copyUsers(), copyRoles(), batch);
     }
 
-    private void addUser(AuthCommand.UserAdd add, WriteBatch batch) {
-        if (add.name().isEmpty()) throw EtcdError.USER_EMPTY.exception();
-        if (state.user(add.name()).isPresent()) throw EtcdError.USER_EXISTS.exception();
-        byte[] password = add.noPassword() ? NO_PASSWORD : decodePassword(add.hashedPassword());
-        save(new User(add.name(), password, List.of(), true, add.noPassword()), batch);
+    private void addUser(AuthUserAddRequest add, WriteBatch batch) {
+ boolean noPassword = add.getOptions().getNoPassword();
+        if (add.getName().isEmpty()) throw EtcdError.USER_EMPTY.exception();
+        if (state.user(add.getName()).isPresent()) throw EtcdError.USER_EXISTS.exception();
+        byte[] password = noPassword ? NO_PASSWORD : decodePassword(add.getHashedPassword());
+        save(new User(add.getName(), password, List.of(), true, noPassword), batch);
     }
 
     private void deleteUser(String name, WriteBatch batch) {
@@ -185,9 +186,9 @@ public final class AuthStore {
         publish(state.enabled(), users, copyRoles(), batch);
     }
 
-    private void changePassword(AuthCommand.UserChangePassword change, WriteBatch batch) {
-        User user = requireExistingUser(change.name());
-        byte[] password = user.noPassword() ? NO_PASSWORD : decodePassword(change.hashedPassword());
+    private void changePassword(AuthUserChangePasswordRequest change, WriteBatch batch) {
+        User user = requireExistingUser(change.getName());
+        byte[] password = user.noPassword() ? NO_PASSWORD : decodePassword(change.getHashedPassword());
         save(user.withPassword(password), batch);
     }
 
@@ -260,7 +261,7 @@ public final class AuthStore {
         Permission newPermission =
                 grant.permission().orElseThrow(EtcdError.PERMISSION_NOT_GIVEN::exception);
         if (!newPermission.hasValidRange()) throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
-        Role role = requireExistingRole(grant.role());
+        Role role = requireExistingRole(grant.request().getName());
         List<Permission> permissions = new ArrayList<>(role.permissions());
         boolean replaced = false;
         for (int i = 0; i < permissions.size(); i++) {
@@ -285,19 +286,21 @@ public final class AuthStore {
     /**
      * Rejects a user or role record that a grant would make larger than the size that every storage
      * plugin must support. Concurrent grants add up, so this cannot be checked before the proposal.
-     * Protocol versions 0 and 1 have no such limit.
+     * etcd has no such limit.
      */
     private static void checkRecordSize(byte[] record, ClusterProtocol protocol) {
-        if (protocol.version() >= ClusterProtocol.NEGOTIATED && record.length > MAX_RECORD_BYTES) {
+        if (!protocol.isEtcdCompatible() && record.length > MAX_RECORD_BYTES) {
             throw EtcdError.TOO_MANY_GRANTS.exception();
         }
     }
 
-    private void revokePermission(AuthCommand.RoleRevokePermission revoke, WriteBatch batch) {
-        Role role = requireExistingRole(revoke.role());
+    private void revokePermission(AuthRoleRevokePermissionRequest revoke, WriteBatch batch) {
+ byte[] key = revoke.getKey().toByteArray();
+ byte[] rangeEnd = revoke.getRangeEnd().toByteArray();
+        Role role = requireExistingRole(revoke.getRole());
         List<Permission> remainingPermissions =
                 role.permissions().stream()
-                        .filter(existing -> !existing.hasRange(revoke.key(), revoke.rangeEnd()))
+                        .filter(existing -> !existing.hasRange(key, rangeEnd))
                         .toList();
         if (remainingPermissions.size() == role.permissions().size()) {
             throw EtcdError.PERMISSION_NOT_GRANTED.exception();

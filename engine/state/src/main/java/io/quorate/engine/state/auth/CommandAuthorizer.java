@@ -1,11 +1,12 @@
 package io.quorate.engine.state.auth;
 
+import io.quorate.api.proto.Compare;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
-
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -32,8 +33,8 @@ public record CommandAuthorizer(
             case Command.Put put -> checkPut(put, new HashSet<>());
             case Command.DeleteRange delete -> checkDelete(delete);
             case Command.Txn txn -> checkTxn(txn, new HashSet<>());
-            case Command.LeaseRevoke(long id) ->
-                    auth.requireWriteOnKeys(caller, leaseKeys.apply(id));
+            case Command.LeaseRevoke(var revoke) ->
+                    auth.requireWriteOnKeys(caller, leaseKeys.apply(revoke.getID()));
             case AuthCommand authCommand -> checkAuthCommand(authCommand);
             // The v2 API does its own authorization, and proposes permitted requests as root.
             case Command.V2Write change -> auth.requireRoot(caller);
@@ -58,21 +59,21 @@ public record CommandAuthorizer(
     private void checkPut(Command.Put put, Set<Long> checkedLeases) {
         auth.requireWrite(caller, put.key(), NO_RANGE_END);
         // Attaching a key to a lease requires the same permissions as revoking that lease.
-        if (put.lease() != 0 && checkedLeases.add(put.lease())) {
-            auth.requireWriteOnKeys(caller, leaseKeys.apply(put.lease()));
+        if (put.request().getLease() != 0 && checkedLeases.add(put.request().getLease())) {
+            auth.requireWriteOnKeys(caller, leaseKeys.apply(put.request().getLease()));
         }
-        if (put.prevKv()) auth.requireRead(caller, put.key(), NO_RANGE_END);
+        if (put.request().getPrevKv()) auth.requireRead(caller, put.key(), NO_RANGE_END);
     }
 
     private void checkDelete(Command.DeleteRange delete) {
         auth.requireWrite(caller, delete.key(), delete.rangeEnd());
-        if (delete.prevKv()) auth.requireRead(caller, delete.key(), delete.rangeEnd());
+        if (delete.request().getPrevKv()) auth.requireRead(caller, delete.key(), delete.rangeEnd());
     }
 
     /** Checks both branches, regardless of which one will run. */
     private void checkTxn(Command.Txn txn, Set<Long> checkedLeases) {
-        for (Command.Compare compare : txn.compares()) {
-            auth.requireRead(caller, compare.key(), compare.rangeEnd());
+        for (Compare compare : txn.compares()) {
+            auth.requireRead(caller, ZeroCopyBytes.of(compare.getKey()), ZeroCopyBytes.of(compare.getRangeEnd()));
         }
         checkOps(txn.success(), checkedLeases);
         checkOps(txn.failure(), checkedLeases);
@@ -82,9 +83,9 @@ public record CommandAuthorizer(
         for (Command.Op op : ops) {
             switch (op) {
                 case Command.RangeOp(RangeQuery query) -> auth.requireRead(caller, query);
-                case Command.PutOp(Command.Put put) -> checkPut(put, checkedLeases);
-                case Command.DeleteRangeOp(Command.DeleteRange delete) -> checkDelete(delete);
-                case Command.TxnOp(Command.Txn txn) -> checkTxn(txn, checkedLeases);
+                case Command.Put put -> checkPut(put, checkedLeases);
+                case Command.DeleteRange delete -> checkDelete(delete);
+                case Command.Txn txn -> checkTxn(txn, checkedLeases);
                 case Command.EmptyOp empty -> {}
             }
         }
@@ -96,11 +97,11 @@ public record CommandAuthorizer(
             case AuthCommand.Authenticate authenticate -> {}
             case AuthCommand.ExternalLogin login -> {}
             // Users may read their own user and roles. Everything else requires root.
-            case AuthCommand.UserGet(String name) ->
+            case AuthCommand.UserGet(var get) ->
                     auth.requireRootUnless(
-                            !caller.isExternal() && name.equals(caller.user()), caller);
-            case AuthCommand.RoleGet(String role) ->
-                    auth.requireRootUnless(auth.rolesOf(caller).contains(role), caller);
+                            !caller.isExternal() && get.getName().equals(caller.user()), caller);
+            case AuthCommand.RoleGet(var get) ->
+                    auth.requireRootUnless(auth.rolesOf(caller).contains(get.getRole()), caller);
             case AuthCommand.Enable enable -> auth.requireRoot(caller);
             case AuthCommand.Disable disable -> auth.requireRoot(caller);
             case AuthCommand.UserAdd add -> auth.requireRoot(caller);

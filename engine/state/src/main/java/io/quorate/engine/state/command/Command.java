@@ -1,18 +1,28 @@
 package io.quorate.engine.state.command;
 
-import io.quorate.engine.state.StateMachine;
+import io.quorate.api.proto.CompactionRequest;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.LeaseCheckpointRequest;
+import io.quorate.api.proto.LeaseGrantRequest;
+import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
-
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
 /**
  * A command of the replicated state machine. Its effect depends only on the command and the current
- * state. Byte arrays are not copied and must not be modified.
+ * state. The commands of the KV, Lease and Auth services wrap their request messages. Byte arrays
+ * are not copied and must not be modified.
  */
 public sealed interface Command
         permits Command.Put,
@@ -33,26 +43,49 @@ public sealed interface Command
                 Command.Downgrade,
                 Command.V2Write,
                 AuthCommand {
-    /** Sets the value of one key. The fields are those of etcd's {@code PutRequest}. */
-    record Put(
-            byte[] key,
-            byte[] value,
-            long lease,
-            boolean prevKv,
-            boolean ignoreValue,
-            boolean ignoreLease)
-            implements Command {}
+    /** Sets the value of one key. */
+    record Put(PutRequest request) implements Command, Op {
+        /** Creates a put that attaches the key to a lease, or to none if it is 0. */
+        public Put(byte[] key, byte[] value, long lease) {
+            this(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setValue(ZeroCopyBytes.of(value)).setLease(lease).build());
+        }
 
-    /**
-     * Deletes a key or a range of keys. {@code rangeEnd} is interpreted as in {@link RangeQuery}.
-     */
-    record DeleteRange(byte[] key, byte[] rangeEnd, boolean prevKv) implements Command {}
+        public byte[] key() {
+            return ZeroCopyBytes.of(request.getKey());
+        }
+    }
+
+    /** Deletes a key or a range of keys. The range end is interpreted as in {@link RangeQuery}. */
+    record DeleteRange(DeleteRangeRequest request) implements Command, Op {
+        public DeleteRange(byte[] key, byte[] rangeEnd) {
+            this(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build());
+        }
+
+        public byte[] key() {
+            return ZeroCopyBytes.of(request.getKey());
+        }
+
+        public byte[] rangeEnd() {
+            return ZeroCopyBytes.of(request.getRangeEnd());
+        }
+    }
 
     /**
      * Runs the {@code success} operations if all compares hold, and the {@code failure} operations
-     * otherwise.
+     * otherwise. It wraps the elements of a {@link TxnRequest} instead of the request, so that the
+     * lists of a huge log entry can parse them on access.
      */
-    record Txn(List<Compare> compares, List<Op> success, List<Op> failure) implements Command {
+    record Txn(List<Compare> compares, List<Op> success, List<Op> failure) implements Command, Op {
+        public Txn(TxnRequest request) {
+            this(request.getCompareList(), ops(request.getSuccessList()), ops(request.getFailureList()));
+        }
+
+        private static List<Op> ops(List<RequestOp> requests) {
+            List<Op> ops = new ArrayList<>(requests.size());
+            for (RequestOp request : requests) ops.add(Op.of(request));
+            return ops;
+        }
+
         /** Returns the operations that run for an outcome of the compares. */
         public List<Op> branch(boolean succeeded) {
             return succeeded ? success : failure;
@@ -61,23 +94,37 @@ public sealed interface Command
 
     /**
      * Discards the history before a revision. The state machine ignores {@code physical}; the
-     * caller implements it by waiting for {@link StateMachine#whenCompacted}.
+     * caller implements it by waiting until the records are deleted.
      */
-    record Compact(long revision, boolean physical) implements Command {}
+    record Compact(CompactionRequest request) implements Command {
+        public Compact(long revision, boolean physical) {
+            this(CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build());
+        }
+    }
 
     /**
-     * Creates a lease.
-     *
-     * @param id must not be 0; the proposer chooses an ID if the client did not
-     * @param ttl the TTL in seconds, which the proposer has raised to the minimum TTL if necessary
+     * Creates a lease. The proposer has chosen an ID if the client did not, and has raised the TTL,
+     * in seconds, to the minimum.
      */
-    record LeaseGrant(long id, long ttl) implements Command {}
+    record LeaseGrant(LeaseGrantRequest request) implements Command {
+        public LeaseGrant(long id, long ttl) {
+            this(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build());
+        }
+    }
 
     /** Removes a revoked or expired lease and deletes its keys. */
-    record LeaseRevoke(long id) implements Command {}
+    record LeaseRevoke(LeaseRevokeRequest request) implements Command {
+        public LeaseRevoke(long id) {
+            this(LeaseRevokeRequest.newBuilder().setID(id).build());
+        }
+    }
 
-    /** Persists the remaining TTLs of leases. */
-    record LeaseCheckpoint(List<Checkpoint> checkpoints) implements Command {}
+    /** Persists the remaining TTLs of leases, in seconds. 0 clears an earlier checkpoint. */
+    record LeaseCheckpoint(LeaseCheckpointRequest request) implements Command {
+        public LeaseCheckpoint(List<io.quorate.api.proto.LeaseCheckpoint> checkpoints) {
+            this(LeaseCheckpointRequest.newBuilder().addAllCheckpoints(checkpoints).build());
+        }
+    }
 
     /** Adds a member. Its ID and peer URLs must not be in use. */
     record MemberAdd(Member member) implements Command {}
@@ -119,58 +166,23 @@ public sealed interface Command
     /** Modifies the v2 store, which is separate from the v3 keys. */
     record V2Write(V2Command command) implements Command {}
 
-    /**
-     * The remaining TTL of a lease.
-     *
-     * @param remainingTtl in seconds; 0 clears an earlier checkpoint
-     */
-    record Checkpoint(long id, long remainingTtl) {}
-
     /** An operation in a transaction. */
-    sealed interface Op {}
+    sealed interface Op {
+        /** Wraps the request in an operation. */
+        static Op of(RequestOp op) {
+            return switch (op.getRequestCase()) {
+                case REQUEST_RANGE -> new RangeOp(new RangeQuery(op.getRequestRange()));
+                case REQUEST_PUT -> new Put(op.getRequestPut());
+                case REQUEST_DELETE_RANGE -> new DeleteRange(op.getRequestDeleteRange());
+                case REQUEST_TXN -> new Txn(op.getRequestTxn());
+                case REQUEST_NOT_SET -> new EmptyOp();
+            };
+        }
+    }
 
+    /** A read in a transaction. */
     record RangeOp(RangeQuery query) implements Op {}
 
-    record PutOp(Put put) implements Op {}
-
-    record DeleteRangeOp(DeleteRange delete) implements Op {}
-
-    record TxnOp(Txn txn) implements Op {}
-
-    /**
-     * An operation with no request set. {@link RequestValidator} rejects it, so it is never
-     * proposed.
-     */
+    /** An operation with no request set. Validation rejects it, so it is never proposed. */
     record EmptyOp() implements Op {}
-
-    /**
-     * A transaction's condition on one key or on all keys of a range.
-     *
-     * @param numericValue the operand for the targets VERSION, CREATE, MOD and LEASE
-     * @param value the operand for the target VALUE
-     */
-    record Compare(
-            byte[] key,
-            byte[] rangeEnd,
-            Target target,
-            CompareResult result,
-            long numericValue,
-            byte[] value) {}
-
-    /** The field that a compare tests. The ordinals are the protobuf enum numbers. */
-    enum Target {
-        VERSION,
-        CREATE,
-        MOD,
-        VALUE,
-        LEASE
-    }
-
-    /** The comparison operator. The ordinals are the protobuf enum numbers. */
-    enum CompareResult {
-        EQUAL,
-        GREATER,
-        LESS,
-        NOT_EQUAL
-    }
 }

@@ -1,7 +1,6 @@
 package io.quorate.engine.state.command;
 
 import io.quorate.engine.v2store.V2Command;
-
 import java.util.List;
 import java.util.function.ToIntFunction;
 
@@ -65,8 +64,8 @@ public final class QuotaCost {
     }
 
     private static long putCost(Command.Put put, ToIntFunction<byte[]> storedBytes) {
-        int valueBytes = put.ignoreValue() ? storedBytes.applyAsInt(put.key()) : put.value().length;
-        return (long) KEY_OVERHEAD_BYTES + put.key().length + valueBytes;
+        int valueBytes = put.request().getIgnoreValue() ? storedBytes.applyAsInt(put.key()) : put.request().getValue().size();
+        return (long) KEY_OVERHEAD_BYTES + put.request().getKey().size() + valueBytes;
     }
 
     /**
@@ -82,10 +81,10 @@ public final class QuotaCost {
         for (Command.Op op : ops) {
             sum +=
                     switch (op) {
-                        case Command.PutOp(Command.Put put) -> putCost(put, storedBytes);
-                        case Command.TxnOp(Command.Txn txn) -> txnCost(txn, storedBytes);
+                        case Command.Put put -> putCost(put, storedBytes);
+                        case Command.Txn txn -> txnCost(txn, storedBytes);
                         case Command.RangeOp range -> 0;
-                        case Command.DeleteRangeOp delete -> 0;
+                        case Command.DeleteRange delete -> 0;
                         case Command.EmptyOp empty -> 0;
                     };
         }

@@ -1,11 +1,12 @@
 package io.quorate.engine.state.command;
 
+import com.google.protobuf.ByteString;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.proto.Compare;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
-
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Stateless validation of requests before they are proposed. The checks run in the same order as in
@@ -58,11 +60,10 @@ public final class RequestValidator {
     }
 
     /**
-     * Checks that a range query has a key. Its sort options are checked when they are decoded; see
-     * {@link RangeQuery.Order#of}.
+     * Checks that a range query has a key.
      */
     public static void check(RangeQuery query) {
-        requireKey(query.key());
+        requireKey(query.request().getKey());
     }
 
     /**
@@ -80,16 +81,16 @@ public final class RequestValidator {
      * with {@code ignoreLease}.
      */
     public static void check(Command.Put put) {
-        requireKey(put.key());
-        if (put.ignoreValue() && put.value().length != 0) {
+        requireKey(put.request().getKey());
+        if (put.request().getIgnoreValue() && !put.request().getValue().isEmpty()) {
             throw EtcdError.VALUE_PROVIDED.exception();
         }
-        if (put.ignoreLease() && put.lease() != 0) throw EtcdError.LEASE_PROVIDED.exception();
+        if (put.request().getIgnoreLease() && put.request().getLease() != 0) throw EtcdError.LEASE_PROVIDED.exception();
     }
 
     /** Checks that a deletion has a key. */
     public static void check(Command.DeleteRange delete) {
-        requireKey(delete.key());
+        requireKey(delete.request().getKey());
     }
 
     /**
@@ -105,8 +106,8 @@ public final class RequestValidator {
             throw EtcdError.TOO_MANY_OPS.exception();
         }
         collectWrites(txn.success());
-        collectWrites(txn.failure());
-    }
+ collectWrites(txn.failure());
+ }
 
     /**
      * Returns whether both branches contain only range operations, so that the transaction can be
@@ -116,6 +117,11 @@ public final class RequestValidator {
         return containsOnlyRangeOps(txn.success()) && containsOnlyRangeOps(txn.failure());
     }
 
+    /** Returns whether every operation is a serializable range, so that local state suffices. */
+    public static boolean isSerializable(Command.Txn txn) {
+        return Stream.concat(txn.success().stream(), txn.failure().stream()).allMatch(op -> op instanceof Command.RangeOp(var query) && query.request().getSerializable());
+    }
+
     private static boolean containsOnlyRangeOps(List<Command.Op> ops) {
         for (Command.Op op : ops) {
             if (!(op instanceof Command.RangeOp)) return false;
@@ -123,8 +129,8 @@ public final class RequestValidator {
         return true;
     }
 
-    private static void requireKey(byte[] key) {
-        if (key.length == 0) throw EtcdError.KEY_NOT_PROVIDED.exception();
+    private static void requireKey(ByteString key) {
+ if (key.isEmpty()) throw EtcdError.KEY_NOT_PROVIDED.exception();
     }
 
     /**
@@ -135,7 +141,7 @@ public final class RequestValidator {
         int branchSize = Math.max(txn.success().size(), txn.failure().size());
         int txnSize = Math.max(txn.compares().size(), branchSize);
         if (txnSize > maxOps) throw EtcdError.TOO_MANY_OPS.exception();
-        for (Command.Compare compare : txn.compares()) requireKey(compare.key());
+        for (Compare compare : txn.compares()) requireKey(compare.getKey());
         for (Command.Op op : txn.success()) checkOp(op, maxOps - txnSize);
         for (Command.Op op : txn.failure()) checkOp(op, maxOps - txnSize);
     }
@@ -147,7 +153,7 @@ public final class RequestValidator {
     private static long totalOps(List<Command.Op> branch) {
         long count = branch.size();
         for (Command.Op op : branch) {
-            if (op instanceof Command.TxnOp(var nested)) count += totalOps(nested);
+            if (op instanceof Command.Txn nested) count += totalOps(nested);
         }
         return count;
     }
@@ -155,9 +161,9 @@ public final class RequestValidator {
     private static void checkOp(Command.Op op, int maxOps) {
         switch (op) {
             case Command.RangeOp(RangeQuery query) -> check(query);
-            case Command.PutOp(Command.Put put) -> check(put);
-            case Command.DeleteRangeOp(Command.DeleteRange delete) -> check(delete);
-            case Command.TxnOp(Command.Txn txn) -> checkOps(txn, maxOps);
+            case Command.Put put -> check(put);
+            case Command.DeleteRange delete -> check(delete);
+            case Command.Txn txn -> checkOps(txn, maxOps);
             case Command.EmptyOp() -> throw EtcdError.KEY_NOT_FOUND.exception();
         }
     }
@@ -171,13 +177,13 @@ public final class RequestValidator {
     private static WriteSet collectWrites(List<Command.Op> branch) {
         WriteSet writes = new WriteSet();
         for (Command.Op op : branch) {
-            if (op instanceof Command.DeleteRangeOp(var delete)) writes.delete(delete);
+            if (op instanceof Command.DeleteRange delete) writes.delete(delete);
         }
         for (Command.Op op : branch) {
-            if (op instanceof Command.TxnOp(var txn)) addNestedWrites(writes, txn);
+            if (op instanceof Command.Txn txn) addNestedWrites(writes, txn);
         }
         for (Command.Op op : branch) {
-            if (op instanceof Command.PutOp(var put)) writes.put(put.key());
+            if (op instanceof Command.Put put) writes.put(put.key());
         }
         return writes;
     }

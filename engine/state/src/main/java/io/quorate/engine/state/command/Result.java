@@ -6,10 +6,8 @@ import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.v2store.V2Result;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The result of applying a {@link Command}. */
 public sealed interface Result {
@@ -29,8 +27,7 @@ public sealed interface Result {
      *
      * @param previous null if it was not requested, is deferred, or the key did not exist
      */
-    record Put(long revision, @Nullable KeyValue previous, @Nullable DeferredRange deferred)
-            implements Result {
+    record Put(long revision, @Nullable KeyValue previous, @Nullable DeferredRange deferred) implements OpResult {
         public Put(long revision, @Nullable KeyValue previous) {
             this(revision, previous, null);
         }
@@ -50,8 +47,7 @@ public sealed interface Result {
             long revision,
             long deletedCount,
             List<KeyValue> previous,
-            @Nullable DeferredRange deferred)
-            implements Result {
+            @Nullable DeferredRange deferred) implements OpResult {
         public DeleteRange(long revision, long deletedCount, List<KeyValue> previous) {
             this(revision, deletedCount, previous, null);
         }
@@ -66,7 +62,7 @@ public sealed interface Result {
      * The result of a transaction, with one result per operation of the executed branch. The
      * revision of a nested transaction is 0, because etcd leaves its header empty.
      */
-    record Txn(long revision, boolean succeeded, List<OpResult> results) implements Result {
+    record Txn(long revision, boolean succeeded, List<OpResult> results) implements OpResult {
         @Override
         public long deferredRevision() {
             long oldest = DeferredRange.NONE;
@@ -111,23 +107,18 @@ public sealed interface Result {
     record V2Write(long revision, V2Result result) implements Result {}
 
     /** The result of an operation in a transaction. */
-    sealed interface OpResult {
-        /** See {@link Result#deferredRevision}. */
-        default long deferredRevision() {
-            return switch (this) {
-                case RangeOpResult(var range) -> range.deferredRevision();
-                case PutOpResult(var put) -> put.deferredRevision();
-                case DeleteRangeOpResult(var delete) -> delete.deferredRevision();
-                case TxnOpResult(var txn) -> txn.deferredRevision();
-            };
+    sealed interface OpResult extends Result {}
+
+    /** The result of a read in a transaction. */
+    record RangeOpResult(RangeResult range) implements OpResult {
+        @Override
+        public long revision() {
+            return range.revision();
+        }
+
+        @Override
+        public long deferredRevision() {
+            return range.deferredRevision();
         }
     }
-
-    record RangeOpResult(RangeResult range) implements OpResult {}
-
-    record PutOpResult(Put put) implements OpResult {}
-
-    record DeleteRangeOpResult(DeleteRange delete) implements OpResult {}
-
-    record TxnOpResult(Txn txn) implements OpResult {}
 }

@@ -5,29 +5,24 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster protocol version, which selects the rules by which entries are applied (ADR 24). It
  * is replicated state: only a log entry or a snapshot changes it.
  *
  * <pre>
- * version  rules                                           stored record
+ * version  rules                                      stored record
  *
- * 0        those of the etcd release of the cluster        sinceIndex, settings
- * 1        those of builds without version negotiation     none, or only sinceIndex
- * 2        as 1, but a user or role is limited to 8 MiB    all components
- * 3        as 2, and entries can have external users       all components
+ * 0        those of the etcd release of the cluster   sinceIndex, settings
+ * 3        Quorate's own                              all components
  * </pre>
  *
- * <p>The ninth byte of a record is the version. Builds without version negotiation cannot parse the
- * record of version 2, so they do not start on such a store.
+ * <p>The ninth byte of a record is the version. No release has used versions 1 and 2.
  *
- * @param version from {@link #ETCD} to {@link #LATEST}
+ * @param version {@link #ETCD}, or from {@link #NATIVE} to {@link #LATEST}
  * @param sinceIndex the index of the last entry that a peer may be unable to apply correctly, or 0.
  *     A peer that lacks this entry needs a snapshot
  * @param etcdMinorVersion the minor number of the cluster version when the cluster last left
@@ -39,14 +34,8 @@ public record ClusterProtocol(
     /** The version at which etcd can be a member. */
     public static final int ETCD = 0;
 
-    /** The version of builds that do not negotiate a version and do not use etcd's transport. */
-    public static final int LEGACY = 1;
-
-    /** The first version that is entered through a log entry. */
-    public static final int NEGOTIATED = 2;
-
-    /** The first version whose entries can carry the roles of an external user (ADR 32). */
-    public static final int EXTERNAL_USERS = 3;
+    /** The lowest version of native mode, in which Quorate's own rules apply. */
+    public static final int NATIVE = 3;
 
     /** The highest version that this build supports. */
     public static final int LATEST = 3;
@@ -59,7 +48,7 @@ public record ClusterProtocol(
             new ClusterProtocol(ETCD, 0, 0, EtcdApplySettings.DEFAULT);
 
     private static final int ETCD_RECORD_BYTES = 20;
-    private static final int NEGOTIATED_RECORD_BYTES = 18;
+    private static final int NATIVE_RECORD_BYTES = 18;
 
     /** Reads the record of a state store; see {@link #decode}. */
     public static ClusterProtocol load(ReadView view) {
@@ -69,27 +58,24 @@ public record ClusterProtocol(
     /**
      * Decodes a stored record.
      *
-     * @param record null if the store has none
-     * @throws StorageException.IncompatibleFormatException if the version is above {@link #LATEST}
+     * @param record null if the store has none, which stands for version 0
+     * @throws StorageException.IncompatibleFormatException if the version is not supported
      * @throws StorageException.CorruptionException if the record is malformed
      */
     public static ClusterProtocol decode(byte @Nullable [] record) {
-        if (record == null) return new ClusterProtocol(LEGACY, 0, 0, EtcdApplySettings.DEFAULT);
-        if (record.length < Long.BYTES) throw malformedRecord();
+        if (record == null) return ETCD_COMPATIBLE;
+        if (record.length <= Long.BYTES) throw malformedRecord();
         ByteBuffer in = ByteBuffer.wrap(record);
         long sinceIndex = in.getLong();
-        if (!in.hasRemaining()) {
-            return new ClusterProtocol(LEGACY, sinceIndex, 0, EtcdApplySettings.DEFAULT);
-        }
         int version = record[Long.BYTES];
-        if (version > LATEST) {
+        if (version > ETCD && !isSupported(version)) {
             throw new StorageException.IncompatibleFormatException(unsupportedMessage(version));
         }
         if (version == ETCD && record.length == ETCD_RECORD_BYTES) {
             return new ClusterProtocol(
                     ETCD, sinceIndex, 0, new EtcdApplySettings(in.getLong(), in.getInt()));
         }
-        if (version < NEGOTIATED || record.length != NEGOTIATED_RECORD_BYTES) {
+        if (version < NATIVE || record.length != NATIVE_RECORD_BYTES) {
             throw malformedRecord();
         }
         return new ClusterProtocol(
@@ -100,15 +86,23 @@ public record ClusterProtocol(
         return RecordReader.malformedRecordException(Keyspaces.META, META_KEY);
     }
 
-    /** Returns the error message for a version above {@link #LATEST}. */
+    /** Returns whether this build can apply entries by the rules of a version. */
+    public static boolean isSupported(int version) {
+        return version == ETCD || (version >= NATIVE && version <= LATEST);
+    }
+
+    /** Returns the error message for a version that is not {@linkplain #isSupported supported}. */
     public static String unsupportedMessage(int version) {
-        return "the cluster uses protocol version %d, but this build supports only versions up to %d; upgrade this member"
-                .formatted(version, LATEST);
+        return version > LATEST
+                ? "the cluster uses protocol version %d, but this build supports only versions up to %d; upgrade this member"
+                        .formatted(version, LATEST)
+                : "the cluster uses protocol version %d, which this build no longer supports; save a snapshot with the build that the cluster runs, and restore it with this one"
+                        .formatted(version);
     }
 
     /** Returns the record to store under {@link #META_KEY}. */
     public byte[] encode() {
-        if (version == LEGACY) return ByteBuffer.allocate(Long.BYTES).putLong(sinceIndex).array();
+        
         if (version == ETCD) {
             return ByteBuffer.allocate(ETCD_RECORD_BYTES)
                     .putLong(sinceIndex)
@@ -116,7 +110,7 @@ public record ClusterProtocol(
                     .putInt(etcdSettings.maxLearners())
                     .array();
         }
-        return ByteBuffer.allocate(NEGOTIATED_RECORD_BYTES)
+        return ByteBuffer.allocate(NATIVE_RECORD_BYTES)
                 .putLong(sinceIndex)
                 .put((byte) version)
                 .put((byte) etcdMinorVersion)
@@ -130,10 +124,6 @@ public record ClusterProtocol(
         return version == ETCD;
     }
 
-    /** Returns whether entries can carry the roles of an external user. */
-    public boolean supportsExternalUsers() {
-        return version >= EXTERNAL_USERS;
-    }
 
     /** Returns the cluster version to restore on a return to version 0, such as {@code 3.5.0}. */
     public Optional<String> etcdClusterVersion() {
@@ -150,9 +140,8 @@ public record ClusterProtocol(
      */
     public ClusterProtocol withVersion(int newVersion, long index, EtcdReleaseLine release) {
         if (newVersion == version) return this;
-        // etcd cannot apply the entries before a return to version 0. No entry marks the start of
-        // version 1, so a new member would apply the entries of that version by the wrong rules.
-        long newSinceIndex = newVersion == ETCD || version == LEGACY ? index : sinceIndex;
+        // etcd cannot apply the entries before a return to version 0.
+        long newSinceIndex = newVersion == ETCD ? index : sinceIndex;
         int minorVersion = version == ETCD ? release.minorVersion() : etcdMinorVersion;
         return new ClusterProtocol(
                 newVersion, newSinceIndex, newVersion == ETCD ? 0 : minorVersion, etcdSettings);

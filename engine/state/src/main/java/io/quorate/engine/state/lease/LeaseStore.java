@@ -1,6 +1,8 @@
 package io.quorate.engine.state.lease;
 
-import io.quorate.engine.state.command.Command;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.api.proto.LeaseCheckpointRequest;
+import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.RecordCache;
@@ -9,7 +11,6 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -94,22 +95,22 @@ public final class LeaseStore {
     }
 
     /** Creates a lease. The proposer has already enforced the minimum TTL. */
-    public Lease grant(Command.LeaseGrant grant, WriteBatch batch) {
-        if (grant.id() == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
-        if (grant.ttl() > Lease.MAX_TTL_SECONDS) throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
-        if (exists(grant.id())) throw EtcdError.LEASE_EXISTS.exception();
-        Lease lease = new Lease(grant.id(), grant.ttl(), 0);
+    public Lease grant(LeaseGrantRequest grant, WriteBatch batch) {
+        if (grant.getID() == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
+        if (grant.getTTL() > Lease.MAX_TTL_SECONDS) throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
+        if (exists(grant.getID())) throw EtcdError.LEASE_EXISTS.exception();
+        Lease lease = new Lease(grant.getID(), grant.getTTL(), 0);
         LeaseCodec.put(lease, batch);
         add(lease);
         return lease;
     }
 
     /** Persists the remaining TTLs. Leases that no longer exist are skipped. */
-    public void checkpoint(Command.LeaseCheckpoint command, WriteBatch batch) {
-        for (Command.Checkpoint checkpoint : command.checkpoints()) {
-            Lease oldLease = leasesById.get(checkpoint.id());
+    public void checkpoint(LeaseCheckpointRequest request, WriteBatch batch) {
+        for (LeaseCheckpoint checkpoint : request.getCheckpointsList()) {
+            Lease oldLease = leasesById.get(checkpoint.getID());
             if (oldLease == null) continue;
-            Lease lease = new Lease(oldLease.id(), oldLease.ttl(), checkpoint.remainingTtl());
+            Lease lease = new Lease(oldLease.id(), oldLease.ttl(), checkpoint.getRemainingTTL());
             LeaseCodec.put(lease, batch);
             add(lease);
         }

@@ -1,6 +1,5 @@
 package io.quorate.engine.state.membership;
 
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
@@ -12,7 +11,6 @@ import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
-
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.HashSet;
@@ -70,7 +68,7 @@ public final class Membership {
 
     /**
      * Returns the members that would result from applying the changes, without modifying this
-     * instance; see {@link StateMachine#membersAfter}.
+     * instance. Changes that would be rejected are ignored.
      */
     public List<Member> membersAfter(List<Command> changes, int maxLearners) {
         Membership copy = new Membership(this);

@@ -1,80 +1,94 @@
 package io.quorate.engine.state.model;
 
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
+import java.util.function.UnaryOperator;
+
 /**
- * A read of a key or a range of keys; the equivalent of etcd's {@code RangeRequest}.
+ * A read of a key or a range of keys. Immutable; the arrays that it returns must not be modified.
  *
- * @param key the first key; never empty
- * @param rangeEnd empty for a single key, one zero byte for all keys from {@code key} onward, and
- *     otherwise the exclusive upper bound
- * @param limit the maximum number of keys to return; 0 or less for no limit
- * @param revision the revision to read at; 0 or less for the current revision
- * @param keysOnly whether to omit the values
- * @param countOnly whether to return only the count
- * @param minModRevision excludes keys with a lower mod revision; 0 for no bound. The other three
- *     revision filters work in the same way
+ * <p>The range end is empty for a single key, one zero byte for all keys from the key onward, and
+ * otherwise the exclusive upper bound. An unknown sort order or target, which only a log entry can
+ * have, stands for the default.
  */
-public record RangeQuery(
-        byte[] key,
-        byte[] rangeEnd,
-        long limit,
-        long revision,
-        Order order,
-        SortTarget sortTarget,
-        boolean keysOnly,
-        boolean countOnly,
-        long minModRevision,
-        long maxModRevision,
-        long minCreateRevision,
-        long maxCreateRevision) {
-    private static final byte[] NO_RANGE_END = new byte[0];
+public record RangeQuery(RangeRequest request) {
+    /** Drops unknown fields, because a streamed response retains its query. */
+    public RangeQuery {
+        request = UnknownFields.discard(request);
+    }
 
     /** Returns a query for the current version of one key. */
     public static RangeQuery single(byte[] key) {
-        return range(key, NO_RANGE_END);
+        return range(key, new byte[0]);
     }
 
     /** Returns a query for the current versions of a range, in key order. */
     public static RangeQuery range(byte[] key, byte[] rangeEnd) {
-        return new RangeQuery(
-                key, rangeEnd, 0, 0, Order.NONE, SortTarget.KEY, false, false, 0, 0, 0, 0);
+        return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build());
+    }
+
+    /** Returns this query with other options. */
+    public RangeQuery with(UnaryOperator<RangeRequest.Builder> change) {
+        return new RangeQuery(change.apply(request.toBuilder()).build());
     }
 
     /** Returns this query without values. */
     public RangeQuery withKeysOnly() {
-        return new RangeQuery(
-                key,
-                rangeEnd,
-                limit,
-                revision,
-                order,
-                sortTarget,
-                true,
-                countOnly,
-                minModRevision,
-                maxModRevision,
-                minCreateRevision,
-                maxCreateRevision);
+        return with(query -> query.setKeysOnly(true));
+    }
+
+    public byte[] key() {
+        return ZeroCopyBytes.of(request.getKey());
+    }
+
+    public byte[] rangeEnd() {
+        return ZeroCopyBytes.of(request.getRangeEnd());
+    }
+
+    /** Returns the maximum number of keys to return; 0 or less for no limit. */
+    public long limit() {
+        return request.getLimit();
+    }
+
+    /** Returns the revision to read at; 0 or less for the current revision. */
+    public long revision() {
+        return request.getRevision();
+    }
+
+    public boolean keysOnly() {
+        return request.getKeysOnly();
+    }
+
+    public boolean countOnly() {
+        return request.getCountOnly();
+    }
+
+    /** Returns whether the order is descending. No order means ascending. */
+    public boolean isDescending() {
+        return request.getSortOrder() == SortOrder.DESCEND;
     }
 
     /** Returns whether the result is in ascending key order. */
     public boolean hasDefaultOrder() {
-        return sortTarget == SortTarget.KEY && order != Order.DESCEND;
+        return !needsSort() && !isDescending();
     }
 
     /** Returns whether the index is scanned backward. */
     public boolean hasDescendingKeyOrder() {
-        return sortTarget == SortTarget.KEY && order == Order.DESCEND;
+        return !needsSort() && isDescending();
     }
 
     /** Returns whether the result is in an order that the index does not provide. */
     public boolean needsSort() {
-        return sortTarget != SortTarget.KEY;
+        SortTarget target = request.getSortTarget();
+        return target != SortTarget.KEY && target != SortTarget.UNRECOGNIZED;
     }
 
-    /** Returns whether a key passes the revision filters. */
+    /** Returns whether a key passes the revision filters. A bound of 0 is no bound. */
     public boolean passesFilters(long createRevision, long modRevision) {
-        return isWithinBounds(modRevision, minModRevision, maxModRevision)
-                && isWithinBounds(createRevision, minCreateRevision, maxCreateRevision);
+        return isWithinBounds(modRevision, request.getMinModRevision(), request.getMaxModRevision())
+                && isWithinBounds(createRevision, request.getMinCreateRevision(), request.getMaxCreateRevision());
     }
 
     private static boolean isWithinBounds(long revision, long min, long max) {
@@ -82,49 +96,9 @@ public record RangeQuery(
     }
 
     public boolean hasRevisionFilters() {
-        return minModRevision != 0
-                || maxModRevision != 0
-                || minCreateRevision != 0
-                || maxCreateRevision != 0;
-    }
-
-    /** The sort order, where NONE means ASCEND. The ordinals are the protobuf enum numbers. */
-    public enum Order {
-        NONE,
-        ASCEND,
-        DESCEND;
-
-        private static final Order[] ALL = values();
-
-        /**
-         * Returns the order with a protobuf enum number.
-         *
-         * @throws EtcdException if the number is unknown
-         */
-        public static Order of(int number) {
-            if (number < 0 || number >= ALL.length) throw EtcdError.INVALID_SORT_OPTION.exception();
-            return ALL[number];
-        }
-    }
-
-    /** The field to sort by. The ordinals are the protobuf enum numbers. */
-    public enum SortTarget {
-        KEY,
-        VERSION,
-        CREATE,
-        MOD,
-        VALUE;
-
-        private static final SortTarget[] ALL = values();
-
-        /**
-         * Returns the target with a protobuf enum number.
-         *
-         * @throws EtcdException if the number is unknown
-         */
-        public static SortTarget of(int number) {
-            if (number < 0 || number >= ALL.length) throw EtcdError.INVALID_SORT_OPTION.exception();
-            return ALL[number];
-        }
+        return request.getMinModRevision() != 0
+                || request.getMaxModRevision() != 0
+                || request.getMinCreateRevision() != 0
+                || request.getMaxCreateRevision() != 0;
     }
 }

@@ -1,17 +1,15 @@
 package io.quorate.engine.state.mvcc;
 
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
 import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
  * Direct access to the key index at one revision, for queries that etcd's API does not offer. An
- * instance is valid only within {@link StateMachine#scan}, on the calling thread. It performs no
+ * instance is valid only within the query that receives it, on the calling thread. It performs no
  * permission checks.
  */
 public final class KeyScan {

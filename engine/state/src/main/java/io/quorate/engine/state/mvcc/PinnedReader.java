@@ -8,7 +8,6 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.spi.storage.StateStore;
-
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -59,7 +58,8 @@ public final class PinnedReader implements AutoCloseable {
                     when deferred != null ->
                     new Result.DeleteRange(revision, count, open(deferred).toList());
             case Result.Txn(long revision, boolean succeeded, var results) ->
-                    new Result.Txn(revision, succeeded, results.stream().map(this::load).toList());
+                    new Result.Txn(revision, succeeded, results.stream().map(op -> (Result.OpResult) load(op)).toList());
+ case Result.RangeOpResult(var range) -> new Result.RangeOpResult(load(range));
             default -> result;
         };
     }
@@ -72,15 +72,6 @@ public final class PinnedReader implements AutoCloseable {
         return new RangeResult(result.revision(), kvs, scan.more(), result.count());
     }
 
-    private Result.OpResult load(Result.OpResult result) {
-        return switch (result) {
-            case Result.RangeOpResult(var range) -> new Result.RangeOpResult(load(range));
-            case Result.PutOpResult(var put) -> new Result.PutOpResult((Result.Put) load(put));
-            case Result.DeleteRangeOpResult(var delete) ->
-                    new Result.DeleteRangeOpResult((Result.DeleteRange) load(delete));
-            case Result.TxnOpResult(var txn) -> new Result.TxnOpResult((Result.Txn) load(txn));
-        };
-    }
 
     private RangeCursor open(DeferredRange range) {
         return new RangeCursor(RangeScan.of(this, range), LOAD_SORT_BUFFER_BYTES);

@@ -3,6 +3,7 @@ package io.quorate.engine.state.mvcc;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.FairYield;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
@@ -10,11 +11,9 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.Arrays;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that a deferred range matches, in index order, and their sizes. It uses constant memory.
@@ -133,7 +132,7 @@ public final class RangeScan {
     }
 
     boolean sortsByValue() {
-        return query().sortTarget() == RangeQuery.SortTarget.VALUE;
+        return query().request().getSortTarget() == SortTarget.VALUE;
     }
 
     /** Returns the version of a key that an earlier scan has visited. */

@@ -2,15 +2,12 @@ package io.quorate.engine.state.mvcc;
 
 import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.index.IndexEntry;
-import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sorts a range in bounded memory by repeated selection: each pass scans the range, and keeps as
@@ -75,7 +72,7 @@ final class RangeSorter {
             order = Arrays.compareUnsigned(readValue(a), readValue(b));
         }
         if (order == 0) return Arrays.compareUnsigned(a.key, b.key);
-        return scan.query().order() == RangeQuery.Order.DESCEND ? -order : order;
+        return scan.query().isDescending() ? -order : order;
     }
 
     private byte[] readValue(Item item) {
@@ -134,8 +131,8 @@ final class RangeSorter {
         @Override
         public boolean visit(IndexEntry entry, RecordReader records) {
             Item item =
-                    switch (scan.query().sortTarget()) {
-                        case KEY -> throw new IllegalStateException("the index is sorted by key");
+                    switch (scan.query().request().getSortTarget()) {
+                        case KEY, UNRECOGNIZED -> throw new IllegalStateException("the index is sorted by key");
                         case VERSION -> Item.of(entry.key, entry.version());
                         case CREATE -> Item.of(entry.key, entry.createRevision());
                         case MOD -> Item.of(entry.key, entry.mainRevision);

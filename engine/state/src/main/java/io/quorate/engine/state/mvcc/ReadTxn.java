@@ -1,6 +1,7 @@
 package io.quorate.engine.state.mvcc;
 
-import io.quorate.engine.state.command.Command;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
@@ -10,13 +11,12 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** A read transaction on one consistent snapshot of the key index. Not thread-safe. */
 public final class ReadTxn {
@@ -134,11 +134,11 @@ public final class ReadTxn {
     }
 
     /** Evaluates a compare against the current revision. */
-    boolean evaluate(Command.Compare compare) {
+    boolean evaluate(Compare compare) {
         checkNotCancelled();
         boolean[] allMatch = {true};
         boolean[] anyKeyExists = {false};
-        KeyRange.of(compare.key(), compare.rangeEnd())
+        KeyRange.of(ZeroCopyBytes.of(compare.getKey()), ZeroCopyBytes.of(compare.getRangeEnd()))
                 .ascend(
                         snapshot.root(),
                         KeyRange.NEWEST,
@@ -151,34 +151,43 @@ public final class ReadTxn {
         return anyKeyExists[0] ? allMatch[0] : evaluateOnMissingKey(compare);
     }
 
-    private boolean evaluate(Command.Compare compare, IndexEntry entry) {
+    /**
+     * Evaluates a compare on one key. As in etcd, an unknown target compares as equal, and an
+     * unknown operator holds. This server's API rejects both, but etcd members replicate them.
+     */
+    private boolean evaluate(Compare compare, IndexEntry entry) {
         int comparison =
-                switch (compare.target()) {
-                    case VERSION -> Long.compare(entry.version(), compare.numericValue());
-                    case CREATE -> Long.compare(entry.createRevision(), compare.numericValue());
-                    case MOD -> Long.compare(entry.mainRevision, compare.numericValue());
-                    case LEASE -> Long.compare(entry.lease(), compare.numericValue());
-                    case VALUE -> parseRecord(entry).compareValue(compare.value());
+                switch (compare.getTarget()) {
+                    case VERSION -> Long.compare(entry.version(), compare.getVersion());
+                    case CREATE -> Long.compare(entry.createRevision(), compare.getCreateRevision());
+                    case MOD -> Long.compare(entry.mainRevision, compare.getModRevision());
+                    case LEASE -> Long.compare(entry.lease(), compare.getLease());
+                    case VALUE -> parseRecord(entry).compareValue(ZeroCopyBytes.of(compare.getValue()));
+                    case UNRECOGNIZED -> 0;
                 };
-        return evaluate(compare.result(), comparison);
+        return evaluate(compare.getResult(), comparison);
     }
 
-    private static boolean evaluateOnMissingKey(Command.Compare compare) {
-        return switch (compare.target()) {
+    private static boolean evaluateOnMissingKey(Compare compare) {
+        return switch (compare.getTarget()) {
             // Protobuf cannot distinguish a missing value from an empty one, so every value compare
             // on a missing key fails.
             case VALUE -> false;
-            case VERSION, CREATE, MOD, LEASE ->
-                    evaluate(compare.result(), Long.compare(0, compare.numericValue()));
+            case VERSION -> evaluate(compare.getResult(), Long.compare(0, compare.getVersion()));
+case CREATE -> evaluate(compare.getResult(), Long.compare(0, compare.getCreateRevision()));
+case MOD -> evaluate(compare.getResult(), Long.compare(0, compare.getModRevision()));
+case LEASE -> evaluate(compare.getResult(), Long.compare(0, compare.getLease()));
+case UNRECOGNIZED -> evaluate(compare.getResult(), 0);
         };
     }
 
-    private static boolean evaluate(Command.CompareResult relation, int comparison) {
+    private static boolean evaluate(CompareResult relation, int comparison) {
         return switch (relation) {
             case EQUAL -> comparison == 0;
             case GREATER -> comparison > 0;
             case LESS -> comparison < 0;
             case NOT_EQUAL -> comparison != 0;
+ case UNRECOGNIZED -> true;
         };
     }
 

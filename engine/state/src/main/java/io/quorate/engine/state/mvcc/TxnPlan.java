@@ -1,12 +1,12 @@
 package io.quorate.engine.state.mvcc;
 
+import io.quorate.api.proto.Compare;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
-
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -28,12 +28,12 @@ public record TxnPlan(Command.Txn txn, List<Boolean> outcomes) {
 
     private static void choose(ReadTxn readTxn, Command.Txn txn, List<Boolean> outcomes) {
         boolean succeeded = true;
-        for (Command.Compare compare : txn.compares()) {
+        for (Compare compare : txn.compares()) {
             succeeded = succeeded && readTxn.evaluate(compare);
         }
         outcomes.add(succeeded);
         for (Command.Op op : txn.branch(succeeded)) {
-            if (op instanceof Command.TxnOp(var nested)) choose(readTxn, nested, outcomes);
+            if (op instanceof Command.Txn nested) choose(readTxn, nested, outcomes);
         }
     }
 
@@ -61,11 +61,11 @@ public record TxnPlan(Command.Txn txn, List<Boolean> outcomes) {
         for (Command.Op op : txn.branch(outcomes.next())) {
             switch (op) {
                 case Command.RangeOp(RangeQuery query) -> readTxn.checkTxnRange(query);
-                case Command.PutOp(Command.Put put) ->
+                case Command.Put put ->
                         checkPut(readTxn, leaseExists, put, deletedRanges);
-                case Command.DeleteRangeOp(Command.DeleteRange delete) ->
+                case Command.DeleteRange delete ->
                         deletedRanges.add(KeyRange.of(delete.key(), delete.rangeEnd()));
-                case Command.TxnOp(var nested) ->
+                case Command.Txn nested ->
                         check(nested, outcomes, readTxn, leaseExists, deletedRanges);
                 case Command.EmptyOp ignored -> throw EtcdError.KEY_NOT_FOUND.exception();
             }
@@ -78,10 +78,10 @@ public record TxnPlan(Command.Txn txn, List<Boolean> outcomes) {
             LongPredicate leaseExists,
             Command.Put put,
             List<KeyRange> deletedRanges) {
-        if (put.lease() != 0 && !leaseExists.test(put.lease())) {
+        if (put.request().getLease() != 0 && !leaseExists.test(put.request().getLease())) {
             throw EtcdError.LEASE_NOT_FOUND.exception();
         }
-        if (!put.ignoreValue() && !put.ignoreLease()) return;
+        if (!put.request().getIgnoreValue() && !put.request().getIgnoreLease()) return;
         boolean deletedEarlier =
                 deletedRanges.stream().anyMatch(range -> range.contains(put.key()));
         if (deletedEarlier || readTxn.current(put.key()) == null) {

@@ -1,9 +1,12 @@
 package io.quorate.engine.state.mvcc;
 
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 
 /**
  * How much data a transaction would scan on the apply thread. The estimate reads only the key
@@ -65,11 +68,11 @@ public final class TxnScanEstimate {
     }
 
     private void add(Command.Txn txn, KeyIndex.Node root) {
-        for (Command.Compare compare : txn.compares()) {
-            boolean readsValues = compare.target() == Command.Target.VALUE;
-            if (readsValues || compare.rangeEnd().length > 0) {
+        for (Compare compare : txn.compares()) {
+            boolean readsValues = compare.getTarget() == CompareTarget.VALUE;
+            if (readsValues || !compare.getRangeEnd().isEmpty()) {
                 addScan(
-                        KeyRange.of(compare.key(), compare.rangeEnd()),
+                        KeyRange.of(ZeroCopyBytes.of(compare.getKey()), ZeroCopyBytes.of(compare.getRangeEnd())),
                         KeyRange.NEWEST,
                         readsValues,
                         root);
@@ -80,16 +83,16 @@ public final class TxnScanEstimate {
     }
 
     private void add(Command.Op op, KeyIndex.Node root) {
-        if (op instanceof Command.TxnOp(var nested)) {
+        if (op instanceof Command.Txn nested) {
             add(nested, root);
-        } else if (op instanceof Command.PutOp(var put)) {
+        } else if (op instanceof Command.Put put) {
             puts++;
-            if (put.ignoreValue()) {
+            if (put.request().getIgnoreValue()) {
                 addScan(new KeyRange(put.key(), put.key(), true), KeyRange.NEWEST, true, root);
             }
         } else if (op instanceof Command.RangeOp(var query) && query.rangeEnd().length > 0) {
             addRead(query, root);
-        } else if (op instanceof Command.DeleteRangeOp(var delete)
+        } else if (op instanceof Command.DeleteRange delete
                 && delete.rangeEnd().length > 0) {
             addScan(KeyRange.of(delete.key(), delete.rangeEnd()), KeyRange.NEWEST, false, root);
         }

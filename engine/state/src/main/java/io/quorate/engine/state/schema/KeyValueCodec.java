@@ -1,9 +1,10 @@
 package io.quorate.engine.state.schema;
 
+import com.google.protobuf.ByteString;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.StorageException;
-
 import java.util.Arrays;
 
 /**
@@ -43,22 +44,30 @@ public final class KeyValueCodec {
             byte[] key,
             long createRevision,
             long modRevision,
-            long version,
-            byte[] value,
-            long lease) {
+            long version, byte[] value, long lease) {
+        return encode(key, createRevision, modRevision, version, ZeroCopyBytes.of(value), lease);
+    }
+
+    /** Encodes a record. The value may be a slice of a log entry, and is copied only once. */
+    public static byte[] encode(byte[] key, long createRevision, long modRevision, long version, ByteString value, long lease) {
         int size =
                 bytesFieldSize(key)
                         + varintFieldSize(createRevision)
                         + varintFieldSize(modRevision)
                         + varintFieldSize(version)
-                        + bytesFieldSize(value)
+                        + (value.isEmpty() ? 0 : fieldSize(value.size()))
                         + varintFieldSize(lease);
         byte[] record = new byte[size];
         int offset = putBytesField(record, 0, KEY_TAG, key);
         offset = putVarintField(record, offset, CREATE_REVISION_TAG, createRevision);
         offset = putVarintField(record, offset, MOD_REVISION_TAG, modRevision);
         offset = putVarintField(record, offset, VERSION_TAG, version);
-        offset = putBytesField(record, offset, VALUE_TAG, value);
+        if (!value.isEmpty()) {
+ record[offset] = VALUE_TAG;
+ offset = putVarint(record, offset + 1, value.size());
+ value.copyTo(record, offset);
+ offset += value.size();
+ }
         putVarintField(record, offset, LEASE_TAG, lease);
         return record;
     }

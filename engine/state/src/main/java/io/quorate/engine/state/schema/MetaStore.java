@@ -3,18 +3,22 @@ package io.quorate.engine.state.schema;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory copy of the {@code meta} keyspace, which holds the compaction progress and other
  * small records. The apply thread writes, and any thread reads.
  */
 public final class MetaStore {
+    /**
+     * The index of the v2 store when auth was enabled. etcd has no such record, so it is excluded
+     * from the hash.
+     */
+    public static final String AUTH_ENABLED_AT_KEY = "authEnabledAt";
+
     private final Map<String, byte[]> values = new ConcurrentHashMap<>();
 
     public MetaStore(ReadView view) {

@@ -15,13 +15,11 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-
+import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import java.util.HexFormat;
-import java.util.List;
 
 /** Tests alarms and the commands that they block, quota costs, and the downgrade state. */
 class AlarmStoreTest {
@@ -55,12 +53,12 @@ class AlarmStoreTest {
         fixture.assertRejected(
                 EtcdError.NO_SPACE,
                 new Command.Txn(
-                        List.of(), List.of(), List.of(new Command.PutOp(Requests.put("c", "1")))));
+                        List.of(), List.of(), List.of(Requests.put("c", "1"))));
         fixture.delete("a");
         fixture.txn(
                 new Command.Txn(
                         List.of(),
-                        List.of(new Command.DeleteRangeOp(Requests.delete("b"))),
+                        List.of(Requests.delete("b")),
                         List.of()));
         fixture.compact(4);
         assertEquals("", fixture.content(0));
@@ -164,7 +162,7 @@ class AlarmStoreTest {
         Command.Txn nestedTxn =
                 new Command.Txn(
                         List.of(),
-                        List.of(new Command.PutOp(smallPut), new Command.PutOp(largePut)),
+                        List.of(smallPut, largePut),
                         List.of());
         assertEquals(519, QuotaCost.of(nestedTxn));
         assertEquals(
@@ -172,21 +170,21 @@ class AlarmStoreTest {
                 QuotaCost.of(
                         new Command.Txn(
                                 List.of(),
-                                List.of(new Command.PutOp(largePut)),
-                                List.of(new Command.TxnOp(nestedTxn)))));
+                                List.of(largePut),
+                                List.of(nestedTxn))));
     }
 
     @Test
     @Tag("MA-20")
     @Tag("MA-21")
     void downgradeStateSurvivesRestart() {
-        assertEquals(DowngradeInfo.NONE, fixture.state.downgrade());
+        assertEquals(DowngradeInfo.NONE, fixture.state.membership().downgrade());
         DowngradeInfo downgrade = new DowngradeInfo(true, "3.6.0");
         fixture.apply(new Command.Downgrade(downgrade));
         fixture.restart();
-        assertEquals(downgrade, fixture.state.downgrade());
+        assertEquals(downgrade, fixture.state.membership().downgrade());
         fixture.apply(new Command.Downgrade(DowngradeInfo.NONE));
         fixture.restart();
-        assertEquals(DowngradeInfo.NONE, fixture.state.downgrade());
+        assertEquals(DowngradeInfo.NONE, fixture.state.membership().downgrade());
     }
 }

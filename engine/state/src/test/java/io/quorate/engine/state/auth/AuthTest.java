@@ -1,13 +1,18 @@
 package io.quorate.engine.state.auth;
 
 import static io.quorate.engine.state.Requests.bytes;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.AuthCommand;
@@ -23,15 +28,12 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-
+import java.util.HexFormat;
+import java.util.List;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import java.util.HexFormat;
-import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 
 /** Tests user and role management, and permission checks. */
 class AuthTest {
@@ -74,8 +76,7 @@ class AuthTest {
     }
 
     private static AuthCommand grantPermission(String role, int type, String key, byte[] end) {
-        return new AuthCommand.RoleGrantPermission(
-                role, Optional.of(new Permission(type, bytes(key), end)));
+        return new AuthCommand.RoleGrantPermission(role, new Permission(type, bytes(key), end));
     }
 
     /**
@@ -109,7 +110,7 @@ class AuthTest {
 
     @Test
     void rejectsGrantThatMakesRoleRecordTooLarge() {
-        fixture.apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
+        fixture.apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(3)));
         String largeKey = "k".repeat(1 << 20);
         applyAsRoot(new AuthCommand.RoleAdd("r"));
         for (int i = 0; i < 7; i++) {
@@ -133,7 +134,7 @@ class AuthTest {
         applyAsRoot(new AuthCommand.UserGrantRole("u", secondRole));
         applyAsRoot(new AuthCommand.UserRevokeRole("u", secondRole));
 
-        fixture.apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(2)));
+        fixture.apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(3)));
         assertRejected(EtcdError.TOO_MANY_GRANTS, new AuthCommand.UserGrantRole("u", secondRole));
     }
 
@@ -214,7 +215,7 @@ class AuthTest {
         applyAsRoot(new AuthCommand.RoleAdd("r"));
         assertRejected(
                 EtcdError.PERMISSION_NOT_GIVEN,
-                new AuthCommand.RoleGrantPermission("r", Optional.empty()));
+                new AuthCommand.RoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName("r").build()));
         assertRejected(
                 EtcdError.ROLE_NOT_FOUND, grantPermission("x", Permission.READ, "a", EMPTY_BYTES));
         assertRejected(
@@ -425,12 +426,12 @@ class AuthTest {
         assertRejected(EtcdError.PERMISSION_DENIED, put("n"), user);
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                new Command.Put(bytes("w"), bytes("v"), 0, true, false, false),
+                new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("w")).setValue(ByteString.copyFromUtf8("v")).setPrevKv(true).build()),
                 user);
         applyAs(user, Requests.delete("w"));
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                new Command.DeleteRange(bytes("w"), EMPTY_BYTES, true),
+                new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("w")).setPrevKv(true).build()),
                 user);
         assertRejected(EtcdError.PERMISSION_DENIED, Requests.delete("w", "x"), user);
         assertReadPermission(user, false, "w", EMPTY_BYTES);
@@ -445,8 +446,8 @@ class AuthTest {
         Caller user =
                 enableAuthWithUser(
                         "u", grantPermission("u", Permission.READWRITE, "a", EMPTY_BYTES));
-        Command.Op allowedOp = new Command.PutOp(put("a"));
-        Command.Op deniedOp = new Command.PutOp(put("b"));
+        Command.Op allowedOp = put("a");
+        Command.Op deniedOp = put("b");
         Command.Txn nestedTxn = Requests.txn(List.of(), List.of(), List.of(deniedOp));
         applyAs(user, Requests.txn(List.of(), List.of(allowedOp), List.of()));
         // The branch that is not taken is checked too.
@@ -456,14 +457,14 @@ class AuthTest {
                 user);
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                Requests.txn(List.of(), List.of(new Command.TxnOp(nestedTxn)), List.of()),
+                Requests.txn(List.of(), List.of(nestedTxn), List.of()),
                 user);
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
                 Requests.txn(
                         List.of(
                                 Requests.compare(
-                                        "b", Command.Target.MOD, Command.CompareResult.EQUAL, 0)),
+                                        "b", CompareTarget.MOD, CompareResult.EQUAL, 0)),
                         List.of(allowedOp),
                         List.of()),
                 user);
@@ -485,11 +486,11 @@ class AuthTest {
                 enableAuthWithUser("u", grantPermission("u", Permission.WRITE, "a", bytes("b")));
         Caller root = fixture.state.auth().root();
         applyAs(user, new Command.LeaseGrant(5, 60));
-        applyAs(user, new Command.Put(bytes("a"), bytes("v"), 5, false, false, false));
-        applyAs(root, new Command.Put(bytes("z"), bytes("v"), 5, false, false, false));
+        applyAs(user, new Command.Put(bytes("a"), bytes("v"), 5));
+        applyAs(root, new Command.Put(bytes("z"), bytes("v"), 5));
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                new Command.Put(bytes("ab"), bytes("v"), 5, false, false, false),
+                new Command.Put(bytes("ab"), bytes("v"), 5),
                 user);
         assertRejected(EtcdError.PERMISSION_DENIED, new Command.LeaseRevoke(5), user);
         assertRejected(EtcdError.USER_EMPTY, new Command.LeaseRevoke(5), Caller.ANONYMOUS);
@@ -548,7 +549,7 @@ class AuthTest {
     private String dumpKeyspace(Keyspace keyspace) {
         StringBuilder dump = new StringBuilder();
         HexFormat hex = HexFormat.of();
-        try (ReadView view = fixture.state.view();
+        try (ReadView view = fixture.state.storage().view();
                 Cursor cursor = view.cursor(keyspace, null, null, false)) {
             while (cursor.next()) {
                 dump.append(dump.isEmpty() ? "" : " ")

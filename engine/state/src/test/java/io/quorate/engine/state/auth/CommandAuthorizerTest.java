@@ -2,9 +2,7 @@ package io.quorate.engine.state.auth;
 
 import static io.quorate.engine.state.Requests.EMPTY;
 import static io.quorate.engine.state.Requests.bytes;
-import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.txn;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -13,12 +11,10 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 
 final class CommandAuthorizerTest {
     private static final long FORBIDDEN_LEASE = 9;
@@ -29,7 +25,7 @@ final class CommandAuthorizerTest {
 
     @Test
     void visitsEachLeaseOncePerCommand() {
-        Command.Op nested = op(txn(List.of(), List.of(putWith(1)), List.of(putWith(2))));
+        Command.Op nested = txn(List.of(), List.of(putWith(1)), List.of(putWith(2)));
         Command.Txn txn = txn(List.of(), List.of(putWith(1), nested), List.of(putWith(2)));
         authorizer.require(txn);
         authorizer.require(txn);
@@ -49,7 +45,7 @@ final class CommandAuthorizerTest {
     }
 
     private static Command.Op putWith(long lease) {
-        return op(new Command.Put(bytes("a"), EMPTY, lease, false, false, false));
+        return new Command.Put(bytes("a"), EMPTY, lease);
     }
 
     private static AuthState authState() {

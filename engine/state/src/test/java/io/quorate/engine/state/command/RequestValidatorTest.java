@@ -8,20 +8,19 @@ import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.DeepToString;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.model.RangeQuery;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
-
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -29,6 +28,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** Tests the validation of requests before they are proposed. */
 class RequestValidatorTest {
@@ -62,10 +64,10 @@ class RequestValidatorTest {
         assertRejected(error, 3, message, () -> RequestValidator.check(get("").build()));
         assertRejected(error, 3, message, () -> RequestValidator.check(put("", "1")));
         assertRejected(error, 3, message, () -> RequestValidator.check(delete("")));
-        assertRejected(error, txnOf(op(put("", "1"))));
-        assertRejected(error, txnOf(op(txnOf(op(delete(""))))));
+        assertRejected(error, txnOf(put("", "1")));
+        assertRejected(error, txnOf(txnOf(delete(""))));
         assertRejected(error, txn(List.of(), NO_OPS, List.of(op(get("").build()))));
-        var compare = compare("", Command.Target.MOD, Command.CompareResult.EQUAL, 0);
+        var compare = compare("", CompareTarget.MOD, CompareResult.EQUAL, 0);
         assertRejected(error, txn(List.of(compare), NO_OPS, NO_OPS));
     }
 
@@ -75,11 +77,11 @@ class RequestValidatorTest {
     void rejectsUnknownSortOptions() {
         String message = "etcdserver: invalid sort option";
         EtcdError error = EtcdError.INVALID_SORT_OPTION;
-        assertEquals(RangeQuery.Order.DESCEND, RangeQuery.Order.of(2));
-        assertEquals(RangeQuery.SortTarget.VALUE, RangeQuery.SortTarget.of(4));
+        assertEquals(SortOrder.DESCEND, SortOrder.forNumber(2));
+        assertEquals(SortTarget.VALUE, SortTarget.forNumber(4));
         for (int invalidNumber : new int[] {-1, 5, Integer.MAX_VALUE}) {
-            assertRejected(error, 3, message, () -> RangeQuery.Order.of(invalidNumber));
-            assertRejected(error, 3, message, () -> RangeQuery.SortTarget.of(invalidNumber));
+            assertRejected(error, 3, message, () -> SortOrder.forNumber(invalidNumber));
+            assertRejected(error, 3, message, () -> SortTarget.forNumber(invalidNumber));
         }
     }
 
@@ -89,8 +91,8 @@ class RequestValidatorTest {
     @Tag("ER-03")
     @Tag("ER-04")
     void rejectsValueOrLeaseThatIsAlsoIgnored() {
-        var putIgnoringValue = new Command.Put(bytes("a"), bytes("1"), 0, false, true, false);
-        var putIgnoringLease = new Command.Put(bytes("a"), bytes("1"), 7, false, false, true);
+        var putIgnoringValue = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("1")).setIgnoreValue(true).build());
+        var putIgnoringLease = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("1")).setLease(7).setIgnoreLease(true).build());
         assertRejected(
                 EtcdError.VALUE_PROVIDED,
                 3,
@@ -101,7 +103,7 @@ class RequestValidatorTest {
                 3,
                 "etcdserver: lease is provided",
                 () -> RequestValidator.check(putIgnoringLease));
-        assertRejected(EtcdError.VALUE_PROVIDED, txnOf(op(putIgnoringValue)));
+        assertRejected(EtcdError.VALUE_PROVIDED, txnOf(putIgnoringValue));
     }
 
     @Test
@@ -111,7 +113,7 @@ class RequestValidatorTest {
     @Tag("SE-43")
     void opLimitAppliesToComparesAndEachBranch() {
         List<Command.Op> ops = Collections.nCopies(3, op(get("a").build()));
-        var compare = compare("a", Command.Target.MOD, Command.CompareResult.EQUAL, 0);
+        var compare = compare("a", CompareTarget.MOD, CompareResult.EQUAL, 0);
         RequestValidator.check(txn(List.of(compare), ops, ops), 3);
         for (Command.Txn oversizedTxn :
                 List.of(
@@ -131,15 +133,15 @@ class RequestValidatorTest {
     void nestedTxnsGetRemainingOpBudget() {
         Command.Op range = op(get("a").build());
         Command.Txn nestedTxn = txnOf(range, range);
-        RequestValidator.check(txnOf(op(nestedTxn), op(nestedTxn)), 4);
+        RequestValidator.check(txnOf(nestedTxn, nestedTxn), 4);
         assertThrows(
                 EtcdException.class,
-                () -> RequestValidator.check(txnOf(op(nestedTxn), op(nestedTxn)), 3));
-        RequestValidator.check(txnOf(op(txnOf(op(txnOf(range))))), 3);
+                () -> RequestValidator.check(txnOf(nestedTxn, nestedTxn), 3));
+        RequestValidator.check(txnOf(txnOf(txnOf(range))), 3);
         assertThrows(
                 EtcdException.class,
-                () -> RequestValidator.check(txnOf(op(txnOf(op(txnOf(range))))), 2));
-        RequestValidator.check(txnOf(op(txnOf())), 1);
+                () -> RequestValidator.check(txnOf(txnOf(txnOf(range))), 2));
+        RequestValidator.check(txnOf(txnOf()), 1);
     }
 
     @Test
@@ -158,36 +160,36 @@ class RequestValidatorTest {
     void rejectsDuplicateWritesInOneBranch() {
         String message = "etcdserver: duplicate key given in txn request";
         EtcdError error = EtcdError.DUPLICATE_KEY;
-        Command.Txn duplicatePuts = txnOf(op(put("a", "1")), op(put("a", "2")));
+        Command.Txn duplicatePuts = txnOf(put("a", "1"), put("a", "2"));
         assertRejected(error, 3, message, () -> RequestValidator.check(duplicatePuts, 128));
-        assertRejected(error, txnOf(op(put("a", "1")), op(delete("a"))));
-        assertRejected(error, txnOf(op(delete("a")), op(put("a", "1"))));
-        assertRejected(error, txnOf(op(delete("a", "c")), op(put("b", "1"))));
-        assertRejected(error, txnOf(op(put("b", "1")), op(txnOf(op(delete("a", "c"))))));
-        assertRejected(error, txnOf(op(txnOf(op(put("a", "1")))), op(txnOf(op(put("a", "1"))))));
-        RequestValidator.check(txnOf(op(delete("a", "c")), op(put("c", "1"))), 128);
-        RequestValidator.check(txnOf(op(delete("c", "a")), op(put("b", "1"))), 128);
+        assertRejected(error, txnOf(put("a", "1"), delete("a")));
+        assertRejected(error, txnOf(delete("a"), put("a", "1")));
+        assertRejected(error, txnOf(delete("a", "c"), put("b", "1")));
+        assertRejected(error, txnOf(put("b", "1"), txnOf(delete("a", "c"))));
+        assertRejected(error, txnOf(txnOf(put("a", "1")), txnOf(put("a", "1"))));
+        RequestValidator.check(txnOf(delete("a", "c"), put("c", "1")), 128);
+        RequestValidator.check(txnOf(delete("c", "a"), put("b", "1")), 128);
     }
 
     @Test
     @Tag("TX-06")
     void allowsSameKeyInBothBranches() {
-        List<Command.Op> puts = List.of(op(put("a", "1")));
+        List<Command.Op> puts = List.of(put("a", "1"));
         Command.Txn putInBothBranches = txn(List.of(), puts, puts);
         RequestValidator.check(putInBothBranches, 128);
-        RequestValidator.check(txnOf(op(putInBothBranches)), 128);
-        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(putInBothBranches), op(put("a", "1"))));
+        RequestValidator.check(txnOf(putInBothBranches), 128);
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(putInBothBranches, put("a", "1")));
         assertRejected(
-                EtcdError.DUPLICATE_KEY, txnOf(op(putInBothBranches), op(putInBothBranches)));
+                EtcdError.DUPLICATE_KEY, txnOf(putInBothBranches, putInBothBranches));
         Command.Txn putInFailureBranch = txn(List.of(), NO_OPS, puts);
-        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(op(putInFailureBranch), op(put("a", "1"))));
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(putInFailureBranch, put("a", "1")));
     }
 
     @Test
     @Tag("TX-07")
     void allowsOverlappingDeletes() {
         RequestValidator.check(
-                txnOf(op(delete("a", "c")), op(delete("b", "d")), op(delete("b"))), 128);
+                txnOf(delete("a", "c"), delete("b", "d"), delete("b")), 128);
     }
 
     /** Compares the validator with a naive list-based implementation of the same rules. */
@@ -232,9 +234,9 @@ class RequestValidatorTest {
         for (int i = random.nextInt(4); i > 0; i--) {
             ops.add(
                     switch (random.nextInt(depth > 0 ? 5 : 3)) {
-                        case 0, 1 -> op(put(randomLetter(random), "1"));
-                        case 2 -> op(randomDelete(random));
-                        default -> op(randomTxn(random, depth - 1));
+                        case 0, 1 -> put(randomLetter(random), "1");
+                        case 2 -> randomDelete(random);
+                        default -> randomTxn(random, depth - 1);
                     });
         }
         return ops;
@@ -273,7 +275,7 @@ class RequestValidatorTest {
     private static Writes collectWrites(List<Command.Op> ops) {
         Writes writes = new Writes(new TreeSet<>(), new ArrayList<>());
         for (Command.Op op : ops) {
-            if (op instanceof Command.DeleteRangeOp(var delete)) {
+            if (op instanceof Command.DeleteRange delete) {
                 writes.deletes.add(
                         new byte[][] {
                             delete.key(),
@@ -284,7 +286,7 @@ class RequestValidatorTest {
             }
         }
         for (Command.Op op : ops) {
-            if (!(op instanceof Command.TxnOp(var nestedTxn))) continue;
+            if (!(op instanceof Command.Txn nestedTxn)) continue;
             Writes success = collectWrites(nestedTxn.success());
             Writes failure = collectWrites(nestedTxn.failure());
             for (String key : success.puts) addPutOrThrowOnDuplicate(writes, key, Set.of());
@@ -293,7 +295,7 @@ class RequestValidatorTest {
             writes.deletes.addAll(failure.deletes);
         }
         for (Command.Op op : ops) {
-            if (op instanceof Command.PutOp(var put)) {
+            if (op instanceof Command.Put put) {
                 addPutOrThrowOnDuplicate(writes, Requests.text(put.key()), Set.of());
             }
         }
@@ -316,20 +318,20 @@ class RequestValidatorTest {
 
     @Test
     void txnIsReadOnlyIfAllOpsAreRanges() {
-        Command.Put put = new Command.Put(bytes("a"), EMPTY, 0, false, false, false);
+        Command.Put put = new Command.Put(bytes("a"), EMPTY, 0);
         assertEquals(true, RequestValidator.isReadOnly(txnOf()));
         assertEquals(true, RequestValidator.isReadOnly(txnOf(op(get("a").build()))));
-        assertEquals(false, RequestValidator.isReadOnly(txnOf(op(get("a").build()), op(put))));
+        assertEquals(false, RequestValidator.isReadOnly(txnOf(op(get("a").build()), put)));
     }
 
     @Test
     void limitsOperationsAcrossAllLevels() {
         // 32 + 32 * 32 + 32 * 32 * 63 operations; each level is within its own limit.
-        Command.Txn tooLarge = repeat(32, op(repeat(32, op(repeat(63, op(get("a").build()))))));
+        Command.Txn tooLarge = repeat(32, repeat(32, repeat(63, op(get("a").build()))));
         assertRejected(EtcdError.TOO_MANY_OPS, tooLarge);
         RequestValidator.check(tooLarge, 30_000);
         RequestValidator.check(
-                repeat(32, op(repeat(32, op(repeat(62, op(get("a").build())))))), 128);
+                repeat(32, repeat(32, repeat(62, op(get("a").build())))), 128);
     }
 
     private static Command.Txn repeat(int count, Command.Op op) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.engine.state.FakeStateStore;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Alarm;
@@ -25,15 +25,12 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
-
-import org.junit.jupiter.api.Test;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import org.junit.jupiter.api.Test;
 
 /** Fuzz target for the records of all keyspaces, as found in a snapshot or a data directory. */
 class StateFuzzTest {
@@ -63,13 +60,13 @@ class StateFuzzTest {
         }
         var store = new FakeStateStore();
         store.commit(batch, new LogPosition(1, 1), StateStore.Durability.SYNC).join();
-        try (StateMachine state = StateMachine.open(store)) {
-            state.range(RangeQuery.range(ZERO_BYTE_KEY, ZERO_BYTE_KEY));
+        try (StateWriter state = StateWriter.open(store)) {
+            state.kv().range(RangeQuery.range(ZERO_BYTE_KEY, ZERO_BYTE_KEY));
             state.compactStep(100);
-            state.etcdReleaseLine();
-            state.hash();
+            state.membership().etcdReleaseLine();
+            state.storage().hash();
             state.v2Store().hash();
-            for (Member member : state.members()) {
+            for (Member member : state.membership().members()) {
                 byte[] json = MemberJson.write(member);
                 assertEquals(member.id(), assertDoesNotThrow(() -> MemberJson.read(json)).id());
             }
@@ -82,9 +79,9 @@ class StateFuzzTest {
         return List.of(
                 seedFromCommands(
                         new Command.LeaseGrant(7, 60),
-                        new Command.Put(KEY, new byte[140], 7, false, false, false),
-                        new Command.Put(KEY, KEY, 0, false, false, false),
-                        new Command.DeleteRange(KEY, EMPTY_BYTES, false),
+                        new Command.Put(KEY, new byte[140], 7),
+                        new Command.Put(KEY, KEY, 0),
+                        new Command.DeleteRange(KEY, EMPTY_BYTES),
                         new Command.Compact(3, false)),
                 seedFromCommands(
                         new Command.MemberAdd(voter),
@@ -97,8 +94,7 @@ class StateFuzzTest {
                         new AuthCommand.UserAdd("alice", "", true),
                         new AuthCommand.RoleAdd("reader"),
                         new AuthCommand.UserGrantRole("alice", "reader"),
-                        new AuthCommand.RoleGrantPermission(
-                                "reader", Optional.of(new Permission(0, KEY, EMPTY_BYTES)))),
+                        new AuthCommand.RoleGrantPermission("reader", new Permission(0, KEY, EMPTY_BYTES))),
                 seedFromCommands(
                         new Command.V2Write(new V2Command.Set("/1/a/b", "c", false, 0, false, 1))));
     }
@@ -113,19 +109,19 @@ class StateFuzzTest {
             var store = new FakeStateStore();
             store.commit(batch, new LogPosition(1, 1), StateStore.Durability.SYNC).join();
             assertThrows(
-                    StorageException.CorruptionException.class, () -> StateMachine.open(store));
+                    StorageException.CorruptionException.class, () -> StateWriter.open(store));
         });
     }
 
     private static byte[] seedFromCommands(Command... commands) {
-        try (StateMachine state = StateMachine.open(new FakeStateStore())) {
+        try (StateWriter state = StateWriter.open(new FakeStateStore())) {
             for (int i = 0; i < commands.length; i++) {
                 state.apply(commands[i], new LogPosition(i + 1, 1));
             }
             state.putMeta(ClusterProtocol.META_KEY, state.protocol().encode());
             state.commit(StateStore.Durability.SYNC).join();
             List<byte[]> parts = new ArrayList<>();
-            try (ReadView view = state.view()) {
+            try (ReadView view = state.storage().view()) {
                 for (Keyspace keyspace : Keyspaces.ALL) addRecords(view, keyspace, parts);
             }
             return FuzzInputs.join(parts);

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.TestBackend;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
@@ -23,14 +23,12 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
-
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.List;
 
 /** Tests the v2 store as part of the state machine. */
 class V2StoreStateTest {
@@ -49,7 +47,7 @@ class V2StoreStateTest {
         return new Command.V2Write(new V2Command.Delete(path, false, true, 0));
     }
 
-    private static String valueWithIndex(StateMachine state, String path) {
+    private static String valueWithIndex(StateWriter state, String path) {
         return state.v2Store().get(path) instanceof V2Result.Found(var found, var node, var index)
                 ? ((V2Node.File) node).value() + " @" + index
                 : "";
@@ -75,7 +73,7 @@ class V2StoreStateTest {
         fixture.apply(set("/1/a", "x"));
         fixture.commit();
         try (StateStore store = TestBackend.MEMORY.open(directory, Runnable::run);
-                StateMachine follower = StateMachine.open(store);
+                StateWriter follower = StateWriter.open(store);
                 ReadView view = fixture.store.view()) {
             var watcher = (V2Watcher) follower.v2Store().watch("/1/a", false, false, 0, () -> {});
             SnapshotInstaller installer = follower.beginInstall(view.applied());
@@ -99,7 +97,7 @@ class V2StoreStateTest {
         corruptingBatch.delete(Keyspaces.V2_NODES, Requests.bytes("/1/a"));
         fixture.store.commit(corruptingBatch, fixture.nextPosition(), StateStore.Durability.LAZY);
         assertThrows(
-                StorageException.CorruptionException.class, () -> StateMachine.open(fixture.store));
+                StorageException.CorruptionException.class, () -> StateWriter.open(fixture.store));
     }
 
     @Test

@@ -4,14 +4,17 @@ import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.compare;
 import static io.quorate.engine.state.Requests.get;
-import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.LeaseCheckpoint;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
@@ -22,15 +25,13 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests how grants, puts, checkpoints and revocations change the lease state. */
 class LeaseTest {
@@ -47,9 +48,9 @@ class LeaseTest {
     @Tag("ER-13")
     void grantCreatesLeaseWithoutNewRevision() {
         assertEquals(new Result.LeaseGrant(1, 7, 60), fixture.apply(new Command.LeaseGrant(7, 60)));
-        assertEquals(Optional.of(new Lease(7, 60, 0)), fixture.state.lease(7));
+        assertEquals(Optional.of(new Lease(7, 60, 0)), fixture.state.leases().get(7));
         fixture.assertRejected(EtcdError.LEASE_EXISTS, new Command.LeaseGrant(7, 5));
-        assertEquals(List.of(new Lease(7, 60, 0)), fixture.state.leases());
+        assertEquals(List.of(new Lease(7, 60, 0)), fixture.state.leases().all());
     }
 
     @Test
@@ -75,7 +76,7 @@ class LeaseTest {
         assertEquals(new Result.Done(6), fixture.apply(new Command.LeaseRevoke(7)));
         assertEquals("b0=stays", fixture.content(0));
         assertEquals("a=v b=v b0=stays c=v", fixture.content(5));
-        assertEquals(Optional.empty(), fixture.state.lease(7));
+        assertEquals(Optional.empty(), fixture.state.leases().get(7));
         fixture.commit();
         // Sub revisions are assigned in key order.
         try (ReadView view = fixture.store.view()) {
@@ -107,7 +108,7 @@ class LeaseTest {
         for (String key : "a b c d".split(" ")) fixture.apply(putWithLease(key, 7));
         fixture.apply(putWithLease("a", 8));
         fixture.put("b", "free");
-        fixture.apply(new Command.Put(bytes("c"), bytes("kept"), 0, false, false, true));
+        fixture.apply(new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("c")).setValue(ByteString.copyFromUtf8("kept")).setIgnoreLease(true).build()));
         fixture.delete("d");
         assertEquals("c", attachedKeys(7));
         assertEquals("a", attachedKeys(8));
@@ -122,8 +123,8 @@ class LeaseTest {
     @Tag("TX-20")
     void txnComparesLeasesAndFailsAtomicallyOnUnknownLease() {
         fixture.apply(new Command.LeaseGrant(7, 60));
-        var hasLease7 = compare("a", Command.Target.LEASE, Command.CompareResult.EQUAL, 7);
-        var putWithLeaseOp = op(putWithLease("a", 7));
+        var hasLease7 = compare("a", CompareTarget.LEASE, CompareResult.EQUAL, 7);
+        var putWithLeaseOp = putWithLease("a", 7);
         assertEquals(
                 false,
                 fixture.txn(txn(List.of(hasLease7), List.of(), List.of(putWithLeaseOp)))
@@ -131,11 +132,11 @@ class LeaseTest {
         assertEquals(true, fixture.txn(txn(List.of(hasLease7), List.of(), List.of())).succeeded());
         fixture.assertRejected(
                 EtcdError.LEASE_NOT_FOUND,
-                txn(List.of(), List.of(op(put("x", "1")), op(putWithLease("y", 9))), List.of()));
+                txn(List.of(), List.of(put("x", "1"), putWithLease("y", 9)), List.of()));
         assertEquals("a", attachedKeys(7));
         // Deleting a key in a transaction detaches it.
         fixture.txn(
-                txn(List.of(), List.of(op(Requests.delete("a")), op(put("b", "1"))), List.of()));
+                txn(List.of(), List.of(Requests.delete("a"), put("b", "1")), List.of()));
         assertEquals("", attachedKeys(7));
     }
 
@@ -147,10 +148,10 @@ class LeaseTest {
         fixture.apply(checkpoint(7, 300));
         fixture.apply(checkpoint(99, 300));
         fixture.restart();
-        assertEquals(List.of(new Lease(7, 600, 300)), fixture.state.leases());
-        assertEquals(300, fixture.state.lease(7).orElseThrow().effectiveTtl());
+        assertEquals(List.of(new Lease(7, 600, 300)), fixture.state.leases().all());
+        assertEquals(300, fixture.state.leases().get(7).orElseThrow().effectiveTtl());
         fixture.apply(checkpoint(7, 0));
-        assertEquals(600, fixture.state.lease(7).orElseThrow().effectiveTtl());
+        assertEquals(600, fixture.state.leases().get(7).orElseThrow().effectiveTtl());
     }
 
     @Test
@@ -165,11 +166,11 @@ class LeaseTest {
         fixture.apply(new Command.LeaseGrant(8, 60));
         fixture.apply(putWithLease("a", 8));
         fixture.crash();
-        assertEquals(List.of(new Lease(7, 60, 0)), fixture.state.leases());
+        assertEquals(List.of(new Lease(7, 60, 0)), fixture.state.leases().all());
         assertEquals("a", attachedKeys(7));
         fixture.apply(new Command.LeaseRevoke(7));
         fixture.restart();
-        assertEquals(List.of(), fixture.state.leases());
+        assertEquals(List.of(), fixture.state.leases().all());
         assertEquals("", fixture.keys(all()));
     }
 
@@ -221,16 +222,16 @@ class LeaseTest {
     }
 
     private String attachedKeys(long lease) {
-        return fixture.state.leaseKeys(lease).stream()
+        return fixture.state.leases().keys(lease).stream()
                 .map(Requests::text)
                 .collect(Collectors.joining(" "));
     }
 
     private static Command.Put putWithLease(String key, long lease) {
-        return new Command.Put(bytes(key), bytes("v"), lease, false, false, false);
+        return new Command.Put(bytes(key), bytes("v"), lease);
     }
 
     private static Command.LeaseCheckpoint checkpoint(long id, long remainingTtl) {
-        return new Command.LeaseCheckpoint(List.of(new Command.Checkpoint(id, remainingTtl)));
+        return new Command.LeaseCheckpoint(List.of(LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(remainingTtl).build()));
     }
 }

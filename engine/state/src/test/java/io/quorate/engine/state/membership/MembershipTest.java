@@ -2,7 +2,6 @@ package io.quorate.engine.state.membership;
 
 import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.text;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -16,13 +15,11 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.StorageException;
-
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import java.util.List;
-import java.util.Optional;
 
 /** Tests membership changes, the cluster version and their stored formats. */
 class MembershipTest {
@@ -55,7 +52,7 @@ class MembershipTest {
         fixture.restart();
         Member startedMember =
                 new Member(FIRST_MEMBER.id(), "one", FIRST_MEMBER.peerUrls(), clientUrls, false);
-        assertEquals(List.of(learner, startedMember), fixture.state.members());
+        assertEquals(List.of(learner, startedMember), fixture.state.membership().members());
         assertEquals(1, fixture.state.revision());
         try (var view = fixture.store.view()) {
             assertEquals(
@@ -78,12 +75,12 @@ class MembershipTest {
         fixture.assertRejected(
                 EtcdError.MEMBER_NOT_FOUND, new Command.MemberRemove(FIRST_MEMBER.id()));
         fixture.restart();
-        assertEquals(List.of(SECOND_MEMBER), fixture.state.members());
-        assertTrue(fixture.state.isRemovedMember(FIRST_MEMBER.id()));
+        assertEquals(List.of(SECOND_MEMBER), fixture.state.membership().members());
+        assertTrue(fixture.state.membership().isRemoved(FIRST_MEMBER.id()));
         fixture.assertRejected(EtcdError.MEMBER_NOT_FOUND, new Command.MemberAdd(FIRST_MEMBER));
         Member replacement = new Member(6, "", FIRST_MEMBER.peerUrls(), List.of(), false);
         fixture.apply(new Command.MemberAdd(replacement));
-        assertEquals(List.of(replacement, SECOND_MEMBER), fixture.state.members());
+        assertEquals(List.of(replacement, SECOND_MEMBER), fixture.state.membership().members());
     }
 
     @Test
@@ -96,7 +93,7 @@ class MembershipTest {
         fixture.assertRejected(
                 EtcdError.NOT_ENOUGH_STARTED, new Command.MemberRemove(FIRST_MEMBER.id()));
         fixture.apply(new Command.MemberRemove(5));
-        assertEquals(List.of(FIRST_MEMBER), fixture.state.members());
+        assertEquals(List.of(FIRST_MEMBER), fixture.state.membership().members());
     }
 
     @Test
@@ -116,7 +113,7 @@ class MembershipTest {
         fixture.restart();
         assertEquals(
                 new Member(5, "", List.of("http://c:2380"), List.of(), true),
-                fixture.state.members().getFirst());
+                fixture.state.membership().members().getFirst());
     }
 
     @Test
@@ -132,7 +129,7 @@ class MembershipTest {
         fixture.restart();
         assertEquals(
                 List.of(new Member(5, "b", learner.peerUrls(), learner.clientUrls(), false)),
-                fixture.state.members());
+                fixture.state.membership().members());
     }
 
     @Test
@@ -158,11 +155,11 @@ class MembershipTest {
     @Test
     @Tag("DD-05")
     void clusterVersionIsStoredAsPlainText() {
-        assertEquals(Optional.empty(), fixture.state.clusterVersion());
+        assertEquals(Optional.empty(), fixture.state.membership().clusterVersion());
         fixture.apply(new Command.ClusterVersion("3.7.0"));
-        assertEquals(Optional.of("3.7.0"), fixture.state.clusterVersion());
+        assertEquals(Optional.of("3.7.0"), fixture.state.membership().clusterVersion());
         fixture.restart();
-        assertEquals(Optional.of("3.7.0"), fixture.state.clusterVersion());
+        assertEquals(Optional.of("3.7.0"), fixture.state.membership().clusterVersion());
         try (var view = fixture.store.view()) {
             assertEquals("3.7.0", text(view.get(Keyspaces.CLUSTER, bytes("clusterVersion"))));
         }

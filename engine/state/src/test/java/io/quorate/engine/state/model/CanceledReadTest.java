@@ -3,17 +3,19 @@ package io.quorate.engine.state.model;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests the cancellation of reads. */
 class CanceledReadTest {
@@ -38,25 +40,19 @@ class CanceledReadTest {
                 assertThrows(
                         EtcdException.class,
                         () ->
-                                fixture.state.range(
+                                fixture.state.kv().range(
                                         allKeysQuery, () -> polls.incrementAndGet() == 10));
 
         assertEquals(EtcdError.CANCELED, exception.error());
         assertEquals(10, polls.get());
-        assertEquals(KEY_COUNT, fixture.state.range(allKeysQuery, () -> false).count());
+        assertEquals(KEY_COUNT, fixture.state.kv().range(allKeysQuery, () -> false).count());
     }
 
     @Test
     void canceledTransactionStopsAtItsNextCompareOrRange() {
         fixture.put("k", "v");
         var compare =
-                new Command.Compare(
-                        Requests.bytes("a"),
-                        Requests.bytes("z"),
-                        Command.Target.VERSION,
-                        Command.CompareResult.GREATER,
-                        0,
-                        new byte[0]);
+                Compare.newBuilder().setKey(ByteString.copyFromUtf8("a")).setRangeEnd(ByteString.copyFromUtf8("z")).setTarget(CompareTarget.VERSION).setResult(CompareResult.GREATER).setVersion(0).build();
         List<Command.Op> ranges =
                 Collections.nCopies(5, new Command.RangeOp(Requests.all().build()));
         var txn = new Command.Txn(Collections.nCopies(5, compare), ranges, List.of());
@@ -67,7 +63,7 @@ class CanceledReadTest {
                     assertThrows(
                             EtcdException.class,
                             () ->
-                                    fixture.state.txn(
+                                    fixture.state.kv().txn(
                                             txn,
                                             1 << 20,
                                             () -> polls.incrementAndGet() == cancelAt));

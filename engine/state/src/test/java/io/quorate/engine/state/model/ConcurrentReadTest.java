@@ -6,23 +6,18 @@ import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.range;
 import static io.quorate.engine.state.Requests.text;
 import static io.quorate.engine.state.Requests.txn;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.FakeStateStore;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -31,6 +26,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /**
  * Reads at current and past revisions while one thread writes, commits and compacts. Each write
@@ -45,7 +42,7 @@ class ConcurrentReadTest {
     private final FakeStateStore store = new FakeStateStore();
 
     /** Caching is disabled, so that readers always use the store. */
-    private final StateMachine state = StateMachine.open(store, new StateOptions(0, 0));
+    private final StateWriter state = StateWriter.open(store, new StateOptions(0, 0));
 
     private volatile boolean finished;
 
@@ -77,7 +74,7 @@ class ConcurrentReadTest {
             if (random.nextInt(5) == 0) state.apply(Requests.delete("k", "l"), position);
             else state.apply(putAll("" + i), position);
             if (random.nextInt(4) == 0) state.commit(Durability.LAZY).join();
-            if (state.isCompactionPending()) state.compactStep(1 + random.nextInt(8));
+            if (state.kv().isCompactionPending()) state.compactStep(1 + random.nextInt(8));
             else if (random.nextInt(10) == 0) compact(new LogPosition(i, 1), random);
         }
         return null;
@@ -85,14 +82,14 @@ class ConcurrentReadTest {
 
     private void compact(LogPosition position, Random random) {
         long compactRevision = state.revision() - random.nextInt(8);
-        if (compactRevision > state.compactRevision()) {
+        if (compactRevision > state.kv().compactRevision()) {
             state.apply(Requests.compact(compactRevision), position);
         }
     }
 
     private static Command.Txn putAll(String value) {
         List<Command.Op> puts = new ArrayList<>();
-        for (int i = 0; i < KEY_COUNT; i++) puts.add(op(put("k" + i, value)));
+        for (int i = 0; i < KEY_COUNT; i++) puts.add(put("k" + i, value));
         return txn(List.of(), puts, List.of());
     }
 
@@ -115,7 +112,7 @@ class ConcurrentReadTest {
                 assertEquals(EtcdError.COMPACTED, e.error());
                 assertTrue(requestedRevision > 0, "a read at the current revision was rejected");
                 assertTrue(
-                        requestedRevision < state.compactRevision(),
+                        requestedRevision < state.kv().compactRevision(),
                         "a revision that is not compacted was rejected");
             }
         }
@@ -123,7 +120,7 @@ class ConcurrentReadTest {
     }
 
     private void assertRangeIsAtomic(long requestedRevision, long minRevision) {
-        RangeResult result = state.range(range("k", "l").atRevision(requestedRevision).build());
+        RangeResult result = state.kv().range(range("k", "l").atRevision(requestedRevision).build());
         assertTrue(result.revision() >= minRevision);
         assertAtomic(result, requestedRevision > 0 ? requestedRevision : result.revision());
     }
@@ -145,7 +142,7 @@ class ConcurrentReadTest {
     private void assertTxnReadsOneRevision(long requestedRevision) {
         Command.Op rangeOp = op(range("k", "l").atRevision(requestedRevision).build());
         Command.Op getOp = op(get("k3").atRevision(requestedRevision).build());
-        Result.Txn result = state.txn(txn(List.of(), List.of(rangeOp, getOp), List.of()));
+        Result.Txn result = state.kv().txn(txn(List.of(), List.of(rangeOp, getOp), List.of()));
         RangeResult first = ((Result.RangeOpResult) result.results().get(0)).range();
         RangeResult second = ((Result.RangeOpResult) result.results().get(1)).range();
         assertAtomic(first, requestedRevision > 0 ? requestedRevision : first.revision());
@@ -158,11 +155,11 @@ class ConcurrentReadTest {
 
     private void assertCountsAreAtomic(long requestedRevision) {
         long count =
-                state.range(range("k", "l").atRevision(requestedRevision).countOnly().build())
+                state.kv().range(range("k", "l").atRevision(requestedRevision).countOnly().build())
                         .count();
         assertTrue(count == 0 || count == KEY_COUNT, "counted " + count);
         long limitedCount =
-                state.range(
+                state.kv().range(
                                 new Requests.QueryBuilder()
                                         .key("k")
                                         .end("l")
@@ -175,9 +172,9 @@ class ConcurrentReadTest {
 
     /** Verifies that the same hash revision and compact revision give the same hash. */
     private void assertHashIsStable(long requestedRevision) {
-        KvHash first = state.hashKv(requestedRevision);
+        KvHash first = state.kv().hashKv(requestedRevision);
         if (requestedRevision == 0) return;
-        KvHash second = state.hashKv(requestedRevision);
+        KvHash second = state.kv().hashKv(requestedRevision);
         if (first.compactRevision() == second.compactRevision()) {
             assertEquals(first.hash(), second.hash());
         }

@@ -3,7 +3,6 @@ package io.quorate.engine.state.mvcc;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.compact;
 import static io.quorate.engine.state.Requests.get;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -23,13 +22,11 @@ import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
-
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** Tests which compactions are rejected, and which records a compaction deletes and keeps. */
 class CompactorTest {
@@ -53,7 +50,7 @@ class CompactorTest {
         fixture.put("a", "1");
         fixture.put("a", "2");
         assertEquals(new Result.Compact(3), fixture.apply(compact(2)));
-        assertEquals(2, fixture.state.compactRevision());
+        assertEquals(2, fixture.state.kv().compactRevision());
         fixture.assertRejected(EtcdError.COMPACTED, compact(2));
         fixture.assertRejected(EtcdError.COMPACTED, compact(1));
         fixture.assertRejected(EtcdError.FUTURE_REVISION, compact(4));
@@ -62,12 +59,12 @@ class CompactorTest {
     @Test
     @Tag("KV-43")
     void revisionZeroCanBeCompactedOnce() {
-        assertEquals(-1, fixture.state.compactRevision());
+        assertEquals(-1, fixture.state.kv().compactRevision());
         fixture.compact(0);
         fixture.assertRejected(EtcdError.COMPACTED, compact(0));
         fixture.finishCompaction();
         fixture.restart();
-        assertEquals(0, fixture.state.compactRevision());
+        assertEquals(0, fixture.state.kv().compactRevision());
         fixture.assertRejected(EtcdError.COMPACTED, compact(0));
     }
 
@@ -106,7 +103,7 @@ class CompactorTest {
     @Test
     @Tag("T9")
     void tombstonesAtCompactRevisionUseNeitherMemoryNorQuotaAfterCrashAtAnyStep() {
-        long emptyMemoryBytes = fixture.state.memoryBytes();
+        long emptyMemoryBytes = fixture.state.storage().memoryBytes();
         for (int crashStep = 0; crashStep <= 21; crashStep++) {
             for (int i = 0; i < 5; i++) fixture.put(i + "k".repeat(100), "");
             fixture.apply(Requests.delete("0", "9"));
@@ -121,9 +118,9 @@ class CompactorTest {
 
             String message = "crash after step " + crashStep;
             assertEquals(5, recordCount(), message);
-            assertEquals(emptyMemoryBytes, fixture.state.memoryBytes(), message);
+            assertEquals(emptyMemoryBytes, fixture.state.storage().memoryBytes(), message);
             // A tombstone has a revision key of 18 bytes and a record of 103 bytes.
-            long exemptBytes = fixture.store.sizeInUse() - fixture.state.quotaBytes();
+            long exemptBytes = fixture.store.sizeInUse() - fixture.state.storage().quotaBytes();
             assertEquals(5 * (18 + 103), exemptBytes, message);
         }
     }
@@ -159,9 +156,9 @@ class CompactorTest {
             fixture.commit();
             fixture.state.compactStep(5);
             fixture.crash();
-            assertTrue(fixture.state.isCompactionPending());
+            assertTrue(fixture.state.kv().isCompactionPending());
             assertEquals(51, fixture.state.revision());
-            assertEquals(51, fixture.state.compactRevision());
+            assertEquals(51, fixture.state.kv().compactRevision());
             assertEquals(content, fixture.content(0));
             fixture.assertRejected(EtcdError.COMPACTED, all().atRevision(50));
         }
@@ -169,8 +166,8 @@ class CompactorTest {
         fixture.finishCompaction();
         assertEquals(10, recordCount());
         fixture.restart();
-        assertFalse(fixture.state.isCompactionPending());
-        assertEquals(51, fixture.state.compactRevision());
+        assertFalse(fixture.state.kv().isCompactionPending());
+        assertEquals(51, fixture.state.kv().compactRevision());
     }
 
     @Test
@@ -186,7 +183,7 @@ class CompactorTest {
         fixture.store.commit(batch, fixture.nextPosition(), Durability.SYNC);
         fixture.crash();
         assertEquals(7, fixture.state.revision());
-        assertEquals(7, fixture.state.compactRevision());
+        assertEquals(7, fixture.state.kv().compactRevision());
         assertEquals(8, fixture.put("b", "1").revision());
         fixture.finishCompaction();
     }
@@ -214,14 +211,14 @@ class CompactorTest {
         fixture.put("a", "1");
         fixture.put("a", "2");
         fixture.compact(3);
-        CompletableFuture<Void> compactionFuture = fixture.state.whenCompacted(3);
+        CompletableFuture<Void> compactionFuture = fixture.state.kv().whenCompacted(3);
         fixture.commit();
         assertFalse(compactionFuture.isDone());
-        while (fixture.state.isCompactionPending()) fixture.state.compactStep(1000);
+        while (fixture.state.kv().isCompactionPending()) fixture.state.compactStep(1000);
         assertFalse(compactionFuture.isDone());
         fixture.commit();
         compactionFuture.join();
-        assertTrue(fixture.state.whenCompacted(2).isDone());
+        assertTrue(fixture.state.kv().whenCompacted(2).isDone());
     }
 
     @Test
@@ -232,8 +229,8 @@ class CompactorTest {
         fixture.put("a", "2");
         fixture.compact(3);
         fixture.commit();
-        CompletableFuture<Void> compactionFuture = fixture.state.whenCompacted(3);
-        while (fixture.state.isCompactionPending()) fixture.state.compactStep(1000);
+        CompletableFuture<Void> compactionFuture = fixture.state.kv().whenCompacted(3);
+        while (fixture.state.kv().isCompactionPending()) fixture.state.compactStep(1000);
         fixture.store.failSyncs(true);
         assertThrows(CompletionException.class, fixture::commit);
         assertFalse(compactionFuture.isDone());
@@ -247,10 +244,10 @@ class CompactorTest {
         for (int i = 0; i < 30; i++) fixture.put("k" + i % 10, "" + i);
         fixture.compact(10);
         fixture.state.compactStep(2);
-        CompletableFuture<Void> firstCompaction = fixture.state.whenCompacted(10);
+        CompletableFuture<Void> firstCompaction = fixture.state.kv().whenCompacted(10);
         fixture.compact(20);
         fixture.compact(31);
-        CompletableFuture<Void> lastCompaction = fixture.state.whenCompacted(31);
+        CompletableFuture<Void> lastCompaction = fixture.state.kv().whenCompacted(31);
         fixture.finishCompaction();
         firstCompaction.join();
         lastCompaction.join();
@@ -261,7 +258,7 @@ class CompactorTest {
     void futureFailsWhenStateMachineCloses() {
         fixture.put("a", "1");
         fixture.compact(2);
-        CompletableFuture<Void> compactionFuture = fixture.state.whenCompacted(2);
+        CompletableFuture<Void> compactionFuture = fixture.state.kv().whenCompacted(2);
         fixture.state.close();
         var failure = assertThrows(CompletionException.class, compactionFuture::join);
         assertInstanceOf(StorageException.ClosedException.class, failure.getCause());
@@ -271,12 +268,12 @@ class CompactorTest {
     void compactedHistoryRemainsUntilTheLastDeletionsAreCommitted() {
         fixture.put("a", "1");
         fixture.compact(fixture.put("a", "2").revision());
-        assertTrue(fixture.state.hasCompactedHistory());
+        assertTrue(fixture.state.kv().hasCompactedHistory());
         fixture.restart();
-        while (fixture.state.isCompactionPending()) fixture.state.compactStep(1000);
-        assertTrue(fixture.state.hasCompactedHistory());
+        while (fixture.state.kv().isCompactionPending()) fixture.state.compactStep(1000);
+        assertTrue(fixture.state.kv().hasCompactedHistory());
         fixture.commit();
-        assertFalse(fixture.state.hasCompactedHistory());
+        assertFalse(fixture.state.kv().hasCompactedHistory());
     }
 
     @Test
@@ -285,7 +282,7 @@ class CompactorTest {
         for (int i = 0; i < 100; i++) fixture.put("a", "" + i);
         fixture.commit();
         fixture.compact(101);
-        while (fixture.state.isCompactionPending()) {
+        while (fixture.state.kv().isCompactionPending()) {
             int recordCountBefore = recordCount();
             fixture.state.compactStep(7);
             fixture.commit();
@@ -303,7 +300,7 @@ class CompactorTest {
         fixture.compact(11);
         fixture.commit();
         int steps = 0;
-        for (; fixture.state.isCompactionPending(); steps++) {
+        for (; fixture.state.kv().isCompactionPending(); steps++) {
             fixture.state.compactStep(1000);
             fixture.commit();
         }

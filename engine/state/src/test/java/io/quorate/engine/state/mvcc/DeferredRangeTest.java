@@ -2,34 +2,31 @@ package io.quorate.engine.state.mvcc;
 
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.text;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
-import io.quorate.engine.state.model.RangeQuery.Order;
-import io.quorate.engine.state.model.RangeQuery.SortTarget;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests reading deferred ranges from a pinned revision. */
 class DeferredRangeTest {
@@ -40,7 +37,7 @@ class DeferredRangeTest {
 
     @AfterEach
     void close() {
-        assertEquals(0, fixture.state.pins().count(), "a pin was left open");
+        assertEquals(0, fixture.state.kv().pins().count(), "a pin was left open");
         fixture.close();
     }
 
@@ -57,9 +54,9 @@ class DeferredRangeTest {
             fixture.put(key + "k".repeat(key % 10 == 0 ? 3000 : 0), value);
         }
         List<KeyValue> kvs = fixture.range(all()).kvs();
-        for (Order order : List.of(Order.ASCEND, Order.DESCEND)) {
+        for (SortOrder order : List.of(SortOrder.ASCEND, SortOrder.DESCEND)) {
             Comparator<KeyValue> comparator =
-                    order == Order.ASCEND ? comparator(target) : comparator(target).reversed();
+                    order == SortOrder.ASCEND ? comparator(target) : comparator(target).reversed();
             for (int limit : List.of(1, 30, 1000)) {
                 byte[] expected = encode(kvs.stream().sorted(comparator).limit(limit).toList());
                 DeferredRange range = defer(all().sort(target, order).limit(limit));
@@ -77,7 +74,7 @@ class DeferredRangeTest {
         DeferredRange ascending = defer(all());
         try (PinnedReader reader = open(ascending)) {
             assertArrayEquals(encode(kvs), readInPieces(reader, ascending));
-            DeferredRange descending = defer(all().sort(SortTarget.KEY, Order.DESCEND));
+            DeferredRange descending = defer(all().sort(SortTarget.KEY, SortOrder.DESCEND));
             assertArrayEquals(encode(kvs.reversed()), readInPieces(reader, descending));
         }
     }
@@ -131,11 +128,11 @@ class DeferredRangeTest {
     }
 
     private DeferredRange defer(Requests.QueryBuilder query) {
-        return fixture.state.range(query.build(), 1, () -> false).deferred();
+        return fixture.state.kv().range(query.build(), 1, () -> false).deferred();
     }
 
     private PinnedReader open(DeferredRange range) {
-        return fixture.state.openReader(range.revision(), () -> false);
+        return fixture.state.kv().openReader(range.revision(), () -> false);
     }
 
     private byte[] readInPieces(PinnedReader reader, DeferredRange range) {
@@ -152,7 +149,7 @@ class DeferredRangeTest {
 
     private static Comparator<KeyValue> comparator(SortTarget target) {
         return switch (target) {
-            case KEY -> Comparator.comparing(KeyValue::key, Arrays::compareUnsigned);
+            case KEY, UNRECOGNIZED -> Comparator.comparing(KeyValue::key, Arrays::compareUnsigned);
             case VERSION -> Comparator.comparingLong(KeyValue::version);
             case CREATE -> Comparator.comparingLong(KeyValue::createRevision);
             case MOD -> Comparator.comparingLong(KeyValue::modRevision);

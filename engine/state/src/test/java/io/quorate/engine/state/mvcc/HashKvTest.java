@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
@@ -19,13 +19,11 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
-
+import java.lang.ref.WeakReference;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import java.lang.ref.WeakReference;
-import java.util.List;
 
 /** Tests HashKV. The expected hashes are those that etcd 3.7.3 returned for the same commands. */
 class HashKvTest {
@@ -39,7 +37,7 @@ class HashKvTest {
 
     private void assertHash(
             long hash, long compactRevision, long hashRevision, long requestedRevision) {
-        KvHash actual = fixture.state.hashKv(requestedRevision);
+        KvHash actual = fixture.state.kv().hashKv(requestedRevision);
         assertEquals(hash, Integer.toUnsignedLong(actual.hash()));
         assertEquals(compactRevision, actual.compactRevision());
         assertEquals(hashRevision, actual.hashRevision());
@@ -108,7 +106,7 @@ class HashKvTest {
         assertHash(1084519789L, 12, 12, 0);
         assertEquals(
                 List.of(5L, 8L, 10L, 12L),
-                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+                fixture.state.kv().compactionHashes().stream().map(KvHash::hashRevision).toList());
     }
 
     @Test
@@ -129,7 +127,7 @@ class HashKvTest {
         }
         assertEquals(
                 List.of(4L, 5L, 6L, 7L, 8L, 9L, 10L, 11L, 12L, 13L),
-                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+                fixture.state.kv().compactionHashes().stream().map(KvHash::hashRevision).toList());
     }
 
     /**
@@ -147,17 +145,17 @@ class HashKvTest {
         fixture.finishCompaction();
         assertEquals(
                 List.of(5L),
-                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+                fixture.state.kv().compactionHashes().stream().map(KvHash::hashRevision).toList());
 
         fixture.compact(9);
         fixture.restart();
         fixture.finishCompaction();
-        assertEquals(List.of(), fixture.state.compactionHashes());
+        assertEquals(List.of(), fixture.state.kv().compactionHashes());
         fixture.compact(10);
         fixture.finishCompaction();
         assertEquals(
                 List.of(10L),
-                fixture.state.compactionHashes().stream().map(KvHash::hashRevision).toList());
+                fixture.state.kv().compactionHashes().stream().map(KvHash::hashRevision).toList());
     }
 
     @Test
@@ -165,12 +163,12 @@ class HashKvTest {
     void largeStoreIsHashedOnceACompactionHashHasBeenRequested() {
         reopenAsLargeStore();
         long revision = putAndCompact();
-        fixture.state.hashKv(0);
-        assertEquals(List.of(), fixture.state.compactionHashes());
+        fixture.state.kv().hashKv(0);
+        assertEquals(List.of(), fixture.state.kv().compactionHashes());
 
-        assertEquals(revision, fixture.state.hashKv(revision).compactRevision(), "recomputed");
+        assertEquals(revision, fixture.state.kv().hashKv(revision).compactRevision(), "recomputed");
 
-        assertEquals(revision, fixture.state.hashKv(putAndCompact()).compactRevision(), "cached");
+        assertEquals(revision, fixture.state.kv().hashKv(putAndCompact()).compactRevision(), "cached");
     }
 
     @Test
@@ -179,14 +177,14 @@ class HashKvTest {
         reopenAsLargeStore();
         fixture.state.requireCompactionHashes();
         putAndCompact();
-        assertEquals(1, fixture.state.compactionHashes().size());
+        assertEquals(1, fixture.state.kv().compactionHashes().size());
         assertTrue(new CompactionHashPolicy().shouldHash(Long.MAX_VALUE, true));
     }
 
     private void reopenAsLargeStore() {
         fixture.state.close();
         fixture.state =
-                StateMachine.open(
+                StateWriter.open(
                         new ForwardingStateStore(fixture.store) {
                             @Override
                             public long sizeInUse() {
@@ -207,14 +205,14 @@ class HashKvTest {
     void storeHashCoversAlarmsButNotMemberLocalMeta() {
         fixture.put("a", "1");
         fixture.commit();
-        StoreHash before = fixture.state.hash();
+        StoreHash before = fixture.state.storage().hash();
         assertEquals(new StoreHash(before.hash(), 2), before);
         fixture.state.putMeta("term", new byte[] {1});
         fixture.commit();
-        assertEquals(before, fixture.state.hash());
+        assertEquals(before, fixture.state.storage().hash());
         fixture.apply(new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE)));
         fixture.commit();
-        assertNotEquals(before, fixture.state.hash());
+        assertNotEquals(before, fixture.state.storage().hash());
     }
 
     @Test
@@ -240,16 +238,16 @@ class HashKvTest {
                     assertNull(longKey.get(), "the compacted key is still reachable");
                 };
 
-        KvHash hash = fixture.state.hashKv(0);
+        KvHash hash = fixture.state.kv().hashKv(0);
 
         assertEquals(6, hash.compactRevision());
-        assertEquals(fixture.state.hashKv(0), hash);
+        assertEquals(fixture.state.kv().hashKv(0), hash);
     }
 
     @Test
     void scanIsNotAffectedByLaterWritesAndDelaysCompaction() {
         reopenWithLongKey();
-        KvHash expected = fixture.state.hashKv(0);
+        KvHash expected = fixture.state.kv().hashKv(0);
         onNextView =
                 () -> {
                     fixture.apply(Requests.delete("a", "z"));
@@ -258,8 +256,8 @@ class HashKvTest {
                     assertTrue(fixture.state.isCompactionBlocked());
                 };
 
-        assertEquals(expected, fixture.state.hashKv(0));
-        assertEquals(5, fixture.state.compactRevision());
+        assertEquals(expected, fixture.state.kv().hashKv(0));
+        assertEquals(5, fixture.state.kv().compactRevision());
         assertFalse(fixture.state.isCompactionBlocked());
     }
 
@@ -277,7 +275,7 @@ class HashKvTest {
                     }
                 };
         fixture.state.close();
-        fixture.state = StateMachine.open(store, new StateOptions(0, 0));
+        fixture.state = StateWriter.open(store, new StateOptions(0, 0));
         Command.Put put = Requests.put("k".repeat(1000), "");
         fixture.apply(put);
         fixture.put("a", "1");
@@ -289,7 +287,7 @@ class HashKvTest {
     }
 
     private void assertHashKvFails(EtcdError error, long revision) {
-        var exception = assertThrows(EtcdException.class, () -> fixture.state.hashKv(revision));
+        var exception = assertThrows(EtcdException.class, () -> fixture.state.kv().hashKv(revision));
         assertEquals(error, exception.error());
     }
 }

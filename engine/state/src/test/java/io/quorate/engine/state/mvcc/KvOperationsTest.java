@@ -6,7 +6,6 @@ import static io.quorate.engine.state.Requests.delete;
 import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.range;
 import static io.quorate.engine.state.Requests.text;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +13,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.DeleteRangeRequest;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
@@ -21,10 +25,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
-import io.quorate.engine.state.model.RangeQuery.Order;
-import io.quorate.engine.state.model.RangeQuery.SortTarget;
 import io.quorate.engine.state.model.RangeResult;
-
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,7 +75,7 @@ class KvOperationsTest {
     @Test
     @Tag("KV-37")
     void putReturnsPreviousKeyValue() {
-        Command.Put put = new Command.Put(bytes("a"), bytes("1"), 0, true, false, false);
+        Command.Put put = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("1")).setPrevKv(true).build());
         assertNull(((Result.Put) fixture.apply(put)).previous());
         assertEquals("1", text(((Result.Put) fixture.apply(put)).previous().value()));
     }
@@ -83,7 +84,7 @@ class KvOperationsTest {
     @Tag("KV-33")
     @Tag("ER-02")
     void putWithIgnoreValueKeepsValue() {
-        Command.Put put = new Command.Put(bytes("a"), new byte[0], 0, false, true, false);
+        Command.Put put = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setIgnoreValue(true).build());
         fixture.assertRejected(EtcdError.KEY_NOT_FOUND, put);
         fixture.put("a", "1");
         fixture.apply(put);
@@ -93,7 +94,7 @@ class KvOperationsTest {
     @Test
     @Tag("KV-34")
     void putWithIgnoreLeaseRequiresExistingKey() {
-        Command.Put put = new Command.Put(bytes("a"), bytes("2"), 0, false, false, true);
+        Command.Put put = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("2")).setIgnoreLease(true).build());
         fixture.assertRejected(EtcdError.KEY_NOT_FOUND, put);
         fixture.put("a", "1");
         fixture.apply(put);
@@ -106,7 +107,7 @@ class KvOperationsTest {
     void putWithUnknownLeaseIsRejected() {
         fixture.assertRejected(
                 EtcdError.LEASE_NOT_FOUND,
-                new Command.Put(bytes("a"), bytes("1"), 77, false, false, false));
+                new Command.Put(bytes("a"), bytes("1"), 77));
     }
 
     @Test
@@ -117,7 +118,7 @@ class KvOperationsTest {
         for (String key : "a b c d".split(" ")) fixture.put(key, key);
         assertEquals(
                 new Result.DeleteRange(5, 0, java.util.List.of()), fixture.apply(delete("x", "z")));
-        var delete = new Command.DeleteRange(bytes("b"), bytes("d"), true);
+        var delete = new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("b")).setRangeEnd(ByteString.copyFromUtf8("d")).setPrevKv(true).build());
         Result.DeleteRange result = (Result.DeleteRange) fixture.apply(delete);
         assertEquals(6, result.revision());
         assertEquals(2, result.deletedCount());
@@ -177,7 +178,7 @@ class KvOperationsTest {
         assertEquals(3, kv.modRevision());
         assertEquals(2, kv.version());
         Requests.QueryBuilder sortedByValueQuery =
-                all().keysOnly().sort(SortTarget.VALUE, Order.DESCEND);
+                all().keysOnly().sort(SortTarget.VALUE, SortOrder.DESCEND);
         assertEquals(0, fixture.range(sortedByValueQuery).kvs().getFirst().value().length);
     }
 
@@ -185,9 +186,9 @@ class KvOperationsTest {
     @Tag("KV-13")
     void keysOnlyReturnsTheLease() {
         fixture.apply(new Command.LeaseGrant(7, 1000));
-        fixture.apply(new Command.Put(bytes("a"), Requests.EMPTY, 7, false, false, false));
+        fixture.apply(new Command.Put(bytes("a"), Requests.EMPTY, 7));
         for (SortTarget target : SortTarget.values()) {
-            Requests.QueryBuilder query = all().keysOnly().sort(target, Order.NONE);
+            Requests.QueryBuilder query = all().keysOnly().sort(target, SortOrder.NONE);
             assertEquals(7, fixture.range(query).kvs().getFirst().lease(), target.name());
         }
     }
@@ -201,15 +202,15 @@ class KvOperationsTest {
         fixture.put("b", "3");
         fixture.put("a", "1");
         fixture.put("b", "3");
-        assertEquals("c b a", fixture.keys(all().sort(SortTarget.KEY, Order.DESCEND)));
-        assertEquals("c b", fixture.keys(all().sort(SortTarget.KEY, Order.DESCEND).limit(2)));
-        assertEquals("a c b", fixture.keys(all().sort(SortTarget.VERSION, Order.NONE)));
-        assertEquals("b a c", fixture.keys(all().sort(SortTarget.VERSION, Order.DESCEND)));
-        assertEquals("c b a", fixture.keys(all().sort(SortTarget.CREATE, Order.ASCEND)));
-        assertEquals("a", fixture.keys(all().sort(SortTarget.CREATE, Order.DESCEND).limit(1)));
-        assertEquals("c a b", fixture.keys(all().sort(SortTarget.MOD, Order.ASCEND)));
-        assertEquals("a c b", fixture.keys(all().sort(SortTarget.VALUE, Order.ASCEND)));
-        assertEquals("b c", fixture.keys(all().sort(SortTarget.VALUE, Order.DESCEND).limit(2)));
+        assertEquals("c b a", fixture.keys(all().sort(SortTarget.KEY, SortOrder.DESCEND)));
+        assertEquals("c b", fixture.keys(all().sort(SortTarget.KEY, SortOrder.DESCEND).limit(2)));
+        assertEquals("a c b", fixture.keys(all().sort(SortTarget.VERSION, SortOrder.NONE)));
+        assertEquals("b a c", fixture.keys(all().sort(SortTarget.VERSION, SortOrder.DESCEND)));
+        assertEquals("c b a", fixture.keys(all().sort(SortTarget.CREATE, SortOrder.ASCEND)));
+        assertEquals("a", fixture.keys(all().sort(SortTarget.CREATE, SortOrder.DESCEND).limit(1)));
+        assertEquals("c a b", fixture.keys(all().sort(SortTarget.MOD, SortOrder.ASCEND)));
+        assertEquals("a c b", fixture.keys(all().sort(SortTarget.VALUE, SortOrder.ASCEND)));
+        assertEquals("b c", fixture.keys(all().sort(SortTarget.VALUE, SortOrder.DESCEND).limit(2)));
     }
 
     @Test
@@ -218,8 +219,8 @@ class KvOperationsTest {
         fixture.put("c", "1");
         fixture.put("b", "1");
         fixture.put("a", "1");
-        assertEquals("c", fixture.keys(all().sort(SortTarget.CREATE, Order.NONE).limit(1)));
-        assertEquals("c", fixture.keys(all().sort(SortTarget.CREATE, Order.ASCEND).limit(1)));
+        assertEquals("c", fixture.keys(all().sort(SortTarget.CREATE, SortOrder.NONE).limit(1)));
+        assertEquals("c", fixture.keys(all().sort(SortTarget.CREATE, SortOrder.ASCEND).limit(1)));
     }
 
     @Test
@@ -260,10 +261,10 @@ class KvOperationsTest {
     void storesArbitraryBytes() {
         byte[] key = {0, (byte) 0xff, 'x', (byte) 0x80};
         byte[] value = {(byte) 0xc3, 0x28, 0, (byte) 0xff};
-        fixture.apply(new Command.Put(key, value, 0, false, false, false));
+        fixture.apply(new Command.Put(key, value, 0));
         fixture.put("empty", "");
         fixture.restart();
-        KeyValue kv = fixture.state.range(RangeQuery.single(key)).kvs().getFirst();
+        KeyValue kv = fixture.state.kv().range(RangeQuery.single(key)).kvs().getFirst();
         assertArrayEquals(key, kv.key());
         assertArrayEquals(value, kv.value());
         assertEquals(0, fixture.range(get("empty")).kvs().getFirst().value().length);

@@ -1,5 +1,14 @@
 package io.quorate.engine.state.mvcc;
 
+import static io.quorate.api.proto.Compare.CompareResult.EQUAL;
+import static io.quorate.api.proto.Compare.CompareResult.GREATER;
+import static io.quorate.api.proto.Compare.CompareResult.LESS;
+import static io.quorate.api.proto.Compare.CompareResult.NOT_EQUAL;
+import static io.quorate.api.proto.Compare.CompareTarget.CREATE;
+import static io.quorate.api.proto.Compare.CompareTarget.LEASE;
+import static io.quorate.api.proto.Compare.CompareTarget.MOD;
+import static io.quorate.api.proto.Compare.CompareTarget.VALUE;
+import static io.quorate.api.proto.Compare.CompareTarget.VERSION;
 import static io.quorate.engine.state.Requests.EMPTY;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.bytes;
@@ -10,22 +19,16 @@ import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
-import static io.quorate.engine.state.command.Command.CompareResult.EQUAL;
-import static io.quorate.engine.state.command.Command.CompareResult.GREATER;
-import static io.quorate.engine.state.command.Command.CompareResult.LESS;
-import static io.quorate.engine.state.command.Command.CompareResult.NOT_EQUAL;
-import static io.quorate.engine.state.command.Command.Target.CREATE;
-import static io.quorate.engine.state.command.Command.Target.LEASE;
-import static io.quorate.engine.state.command.Command.Target.MOD;
-import static io.quorate.engine.state.command.Command.Target.VALUE;
-import static io.quorate.engine.state.command.Command.Target.VERSION;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.DeepToString;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
@@ -35,15 +38,14 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
-
+import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-
-import java.util.Arrays;
-import java.util.List;
 
 /** Tests transactions: branch selection, visibility of their own writes, and atomicity. */
 class TransactionTest {
@@ -56,7 +58,7 @@ class TransactionTest {
         fixture.close();
     }
 
-    private boolean comparesSucceed(Command.Compare... compares) {
+    private boolean comparesSucceed(Compare... compares) {
         return fixture.txn(txn(List.of(compares), NO_OPS, NO_OPS)).succeeded();
     }
 
@@ -84,7 +86,7 @@ class TransactionTest {
         assertTrue(comparesSucceed(compare("a", CREATE, LESS, 1)));
         assertFalse(comparesSucceed(compare("a", MOD, GREATER, 0)));
         assertTrue(comparesSucceed(compare("a", LEASE, EQUAL, 0)));
-        for (Command.CompareResult relation : Command.CompareResult.values()) {
+        for (CompareResult relation : CompareResult.values()) {
             assertFalse(comparesSucceed(compareValue("a", relation, "")));
         }
     }
@@ -96,14 +98,14 @@ class TransactionTest {
         fixture.put("b", "1");
         assertTrue(
                 comparesSucceed(
-                        new Command.Compare(bytes("a"), bytes("c"), VERSION, EQUAL, 1, EMPTY)));
+                        Compare.newBuilder().setKey(ByteString.copyFromUtf8("a")).setRangeEnd(ByteString.copyFromUtf8("c")).setTarget(VERSION).setResult(EQUAL).setVersion(1).build()));
         assertFalse(
-                comparesSucceed(new Command.Compare(bytes("a"), bytes("c"), MOD, LESS, 3, EMPTY)));
+                comparesSucceed(Compare.newBuilder().setKey(ByteString.copyFromUtf8("a")).setRangeEnd(ByteString.copyFromUtf8("c")).setTarget(MOD).setResult(LESS).setModRevision(3).build()));
         assertTrue(
-                comparesSucceed(new Command.Compare(bytes("x"), bytes("z"), MOD, LESS, 3, EMPTY)));
+                comparesSucceed(Compare.newBuilder().setKey(ByteString.copyFromUtf8("x")).setRangeEnd(ByteString.copyFromUtf8("z")).setTarget(MOD).setResult(LESS).setModRevision(3).build()));
         assertFalse(
                 comparesSucceed(
-                        new Command.Compare(bytes("x"), bytes("z"), VALUE, EQUAL, 0, EMPTY)));
+                        Compare.newBuilder().setKey(ByteString.copyFromUtf8("x")).setRangeEnd(ByteString.copyFromUtf8("z")).setTarget(VALUE).setResult(EQUAL).setValue(ZeroCopyBytes.of(EMPTY)).build()));
     }
 
     @Test
@@ -117,14 +119,14 @@ class TransactionTest {
                 fixture.txn(
                         txn(
                                 List.of(),
-                                List.of(op(put("a", "1")), op(delete("c")), op(put("b", "2"))),
+                                List.of(put("a", "1"), delete("c"), put("b", "2")),
                                 NO_OPS));
         assertTrue(result.succeeded());
         assertEquals(3, result.revision());
         assertEquals(3, fixture.state.revision());
-        assertInstanceOf(Result.PutOpResult.class, result.results().get(0));
-        assertInstanceOf(Result.DeleteRangeOpResult.class, result.results().get(1));
-        assertInstanceOf(Result.PutOpResult.class, result.results().get(2));
+        assertInstanceOf(Result.Put.class, result.results().get(0));
+        assertInstanceOf(Result.DeleteRange.class, result.results().get(1));
+        assertInstanceOf(Result.Put.class, result.results().get(2));
         assertEquals("a=1 b=2", fixture.content(0));
         assertEquals("c=1", fixture.content(2));
     }
@@ -134,16 +136,16 @@ class TransactionTest {
     @Tag("TX-19")
     void rangeSeesEarlierWritesOfSameTxn() {
         Command.Txn innerTxn =
-                txn(List.of(), List.of(op(put("b", "2")), op(all().build())), NO_OPS);
+                txn(List.of(), List.of(put("b", "2"), op(all().build())), NO_OPS);
         Result.Txn result =
                 fixture.txn(
                         txn(
                                 List.of(),
                                 List.of(
                                         op(all().build()),
-                                        op(put("a", "1")),
+                                        put("a", "1"),
                                         op(all().build()),
-                                        op(innerTxn),
+                                        innerTxn,
                                         op(all().countOnly().build())),
                                 NO_OPS));
         RangeResult before = ((Result.RangeOpResult) result.results().get(0)).range();
@@ -152,7 +154,7 @@ class TransactionTest {
         RangeResult after = ((Result.RangeOpResult) result.results().get(2)).range();
         assertEquals(1, after.kvs().size());
         assertEquals(2, after.revision());
-        Result.Txn nested = ((Result.TxnOpResult) result.results().get(3)).txn();
+        Result.Txn nested = ((Result.Txn) result.results().get(3));
         assertEquals(0, nested.revision());
         assertEquals(2, ((Result.RangeOpResult) nested.results().get(1)).range().kvs().size());
         assertEquals(2, ((Result.RangeOpResult) result.results().get(4)).range().count());
@@ -164,9 +166,9 @@ class TransactionTest {
         Command.Txn innerTxn =
                 txn(
                         List.of(compare("a", VERSION, EQUAL, 0)),
-                        List.of(op(put("b", "a was missing"))),
-                        List.of(op(put("b", "a was there"))));
-        fixture.txn(txn(List.of(), List.of(op(put("a", "1")), op(innerTxn)), NO_OPS));
+                        List.of(put("b", "a was missing")),
+                        List.of(put("b", "a was there")));
+        fixture.txn(txn(List.of(), List.of(put("a", "1"), innerTxn), NO_OPS));
         assertEquals("a=1 b=a was missing", fixture.content(0));
     }
 
@@ -174,16 +176,16 @@ class TransactionTest {
     @Tag("TX-20")
     void failedOperationAbortsWholeTxn() {
         fixture.put("a", "1");
-        var ignoreValuePut = new Command.Put(bytes("missing"), EMPTY, 0, false, true, false);
-        var unknownLeasePut = new Command.Put(bytes("b"), EMPTY, 9, false, false, false);
+        var ignoreValuePut = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("missing")).setIgnoreValue(true).build());
+        var unknownLeasePut = new Command.Put(bytes("b"), EMPTY, 9);
         Command.Txn innerTxn =
-                txn(List.of(), List.of(op(put("c", "1")), op(unknownLeasePut)), NO_OPS);
+                txn(List.of(), List.of(put("c", "1"), unknownLeasePut), NO_OPS);
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
-                txn(List.of(), List.of(op(put("a", "2")), op(ignoreValuePut)), NO_OPS));
+                txn(List.of(), List.of(put("a", "2"), ignoreValuePut), NO_OPS));
         fixture.assertRejected(
                 EtcdError.LEASE_NOT_FOUND,
-                txn(List.of(), List.of(op(put("a", "2")), op(innerTxn)), NO_OPS));
+                txn(List.of(), List.of(put("a", "2"), innerTxn), NO_OPS));
         fixture.restart();
         assertEquals("a=1", fixture.content(0));
         assertEquals(1, fixture.store.recordCount(Keyspaces.KEY));
@@ -195,16 +197,16 @@ class TransactionTest {
     void rangeAtInvalidRevisionAbortsWholeTxn() {
         for (int i = 0; i < 4; i++) fixture.put("a", "" + i);
         fixture.compact(4);
-        Command.Compare neverTrue = compare("a", VERSION, EQUAL, 99);
+        Compare neverTrue = compare("a", VERSION, EQUAL, 99);
         for (long revision : new long[] {3, 6, -1}) {
             EtcdError error = revision > 5 ? EtcdError.FUTURE_REVISION : EtcdError.COMPACTED;
             List<Command.Op> ops =
-                    List.of(op(put("b", "1")), op(get("a").atRevision(revision).build()));
+                    List.of(put("b", "1"), op(get("a").atRevision(revision).build()));
             Command.Txn invalidTxn = txn(List.of(), ops, NO_OPS);
             fixture.assertRejected(error, invalidTxn);
             fixture.assertRejected(error, txn(List.of(neverTrue), NO_OPS, ops));
             fixture.assertRejected(
-                    error, txn(List.of(), List.of(op(put("c", "1")), op(invalidTxn)), NO_OPS));
+                    error, txn(List.of(), List.of(put("c", "1"), invalidTxn), NO_OPS));
         }
         assertEquals(5, fixture.state.revision());
         assertTrue(
@@ -230,7 +232,7 @@ class TransactionTest {
                         NO_OPS,
                         List.of(op(get("a").build()), op(get("b").build())));
         assertTrue(RequestValidator.isReadOnly(readOnlyTxn));
-        Result.Txn result = fixture.state.txn(readOnlyTxn);
+        Result.Txn result = fixture.state.kv().txn(readOnlyTxn);
         assertFalse(result.succeeded());
         assertEquals(2, result.revision());
         assertEquals(2, result.results().size());
@@ -238,11 +240,11 @@ class TransactionTest {
 
         Command.Txn futureRevisionTxn =
                 txn(List.of(), List.of(op(get("a").atRevision(9).build())), NO_OPS);
-        assertThrows(EtcdException.class, () -> fixture.state.txn(futureRevisionTxn));
-        Command.Txn nested = txn(List.of(), List.of(op(readOnlyTxn)), NO_OPS);
+        assertThrows(EtcdException.class, () -> fixture.state.kv().txn(futureRevisionTxn));
+        Command.Txn nested = txn(List.of(), List.of(readOnlyTxn), NO_OPS);
         assertFalse(RequestValidator.isReadOnly(nested));
-        assertFalse(RequestValidator.isReadOnly(txn(List.of(), NO_OPS, List.of(op(delete("a"))))));
-        assertThrows(IllegalArgumentException.class, () -> fixture.state.txn(nested));
+        assertFalse(RequestValidator.isReadOnly(txn(List.of(), NO_OPS, List.of(delete("a")))));
+        assertThrows(IllegalArgumentException.class, () -> fixture.state.kv().txn(nested));
     }
 
     @Test
@@ -261,7 +263,7 @@ class TransactionTest {
         return fixture.txn(
                 txn(
                         List.of(compare("pod", MOD, EQUAL, expectedModRevision)),
-                        List.of(op(put("pod", value))),
+                        List.of(put("pod", value)),
                         List.of(op(get("pod").build()))));
     }
 
@@ -273,16 +275,16 @@ class TransactionTest {
         fixture.put("a", "1");
         fixture.put("b", "1");
         Command.DeleteRange deleteFromA = delete("a", "\0");
-        fixture.txn(txn(List.of(), List.of(op(deleteFromA), op(put("a", "2"))), NO_OPS));
+        fixture.txn(txn(List.of(), List.of(deleteFromA, put("a", "2")), NO_OPS));
         assertEquals("a=2", fixture.content(0));
         assertEquals("a=2", fixture.content(4));
         KeyValue recreatedKv = fixture.range(get("a")).kvs().getFirst();
         assertEquals(1, recreatedKv.version());
         assertEquals(4, recreatedKv.createRevision());
-        var ignoreValuePut = new Command.Put(bytes("a"), EMPTY, 0, false, true, false);
+        var ignoreValuePut = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setIgnoreValue(true).build());
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
-                txn(List.of(), List.of(op(deleteFromA), op(ignoreValuePut)), NO_OPS));
+                txn(List.of(), List.of(deleteFromA, ignoreValuePut), NO_OPS));
         fixture.compact(4);
         fixture.finishCompaction();
         fixture.restart();
@@ -292,9 +294,9 @@ class TransactionTest {
     @Test
     @Tag("TX-05")
     void allowsDeleteOfKeyPutByEarlierNestedTxn() {
-        Command.Txn putTxn = txn(List.of(), List.of(op(put("a", "1"))), NO_OPS);
-        Command.Txn deleteTxn = txn(List.of(), List.of(op(delete("a"))), NO_OPS);
-        fixture.txn(txn(List.of(), List.of(op(putTxn), op(deleteTxn)), NO_OPS));
+        Command.Txn putTxn = txn(List.of(), List.of(put("a", "1")), NO_OPS);
+        Command.Txn deleteTxn = txn(List.of(), List.of(delete("a")), NO_OPS);
+        fixture.txn(txn(List.of(), List.of(putTxn, deleteTxn), NO_OPS));
         assertEquals("", fixture.content(2));
         assertEquals(2, fixture.state.revision());
         fixture.restart();

@@ -3,20 +3,18 @@ package io.quorate.engine.state.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.ReadView;
-
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class CatchUpFairnessTest {
     private static final List<String> STREAMS = List.of("a", "b", "c");
@@ -43,7 +41,7 @@ class CatchUpFairnessTest {
                         }
                     };
             var options = new StateOptions(0, 0, MemoryBudget.ofHeap(25_000_000));
-            fixture.state = StateMachine.open(store, options, Runnable::run);
+            fixture.state = StateWriter.open(store, options, Runnable::run);
             permits = fixture.state.watches().memory.batchReads;
             assertEquals(1, permits.drainPermits());
 

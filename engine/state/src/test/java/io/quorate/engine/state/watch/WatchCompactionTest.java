@@ -2,7 +2,6 @@ package io.quorate.engine.state.watch;
 
 import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.text;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,16 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +21,9 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /**
  * Tests that physical compaction waits for watches that keep reading, and only for those. One
@@ -46,8 +43,8 @@ class WatchCompactionTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
     private final Queue<Runnable> dispatcherTasks = new ArrayDeque<>();
     private final List<Reader> readers = new ArrayList<>();
-    private final StateMachine state =
-            StateMachine.open(fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
+    private final StateWriter state =
+            StateWriter.open(fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
 
     /** The current values, by key without its padding. */
     private final Map<String, String> values = new TreeMap<>();
@@ -147,7 +144,7 @@ class WatchCompactionTest {
     /** Compacts to the current revision, and runs all threads in a random order until it ends. */
     private void compactWhileReading(Random random) {
         compact();
-        while (state.isCompactionPending()) {
+        while (state.kv().isCompactionPending()) {
             state.compactStep(1000);
             fixture.commit();
             if (random.nextInt(4) == 0) dispatch();
@@ -172,10 +169,10 @@ class WatchCompactionTest {
         List<Command.Op> ops = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             String key = "k%03d".formatted(i);
-            var put = new Command.Put(bytes(key + PADDING), bytes(key), lease, false, false, false);
+            var put = new Command.Put(bytes(key + PADDING), bytes(key), lease);
             expect(key, values.put(key, key));
             if (inOneRevision) {
-                ops.add(Requests.op(put));
+                ops.add(put);
             } else {
                 fixture.apply(put);
                 fixture.commit();

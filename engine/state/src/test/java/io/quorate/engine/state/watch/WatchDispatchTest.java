@@ -4,21 +4,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.engine.state.FakeStateStore;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.LogPosition;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests which thread dispatches watch events. Dispatcher tasks run only when a test runs them. */
 class WatchDispatchTest {
     private final Queue<Runnable> dispatcherTasks = new ArrayDeque<>();
-    private final StateMachine state =
-            StateMachine.open(new FakeStateStore(), StateOptions.DEFAULT, dispatcherTasks::add);
+    private final StateWriter state =
+            StateWriter.open(new FakeStateStore(), StateOptions.DEFAULT, dispatcherTasks::add);
 
     @AfterEach
     void close() {

@@ -4,7 +4,6 @@ import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.text;
 import static io.quorate.engine.state.Requests.txn;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -19,8 +18,8 @@ import io.quorate.engine.checker.WatchValidator.Request;
 import io.quorate.engine.checker.WatchValidator.Response;
 import io.quorate.engine.checker.WatchValidator.Session;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.TestBackend;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.index.KeyRange;
@@ -32,13 +31,6 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +41,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Stress test for watches while one thread writes, compacts, crashes and recovers. It covers keys
@@ -77,7 +74,7 @@ class WatchLoadTest {
     private final List<Command> log = new ArrayList<>();
 
     /** The running state machine, or null during recovery. Guarded by this. */
-    private StateMachine state;
+    private StateWriter state;
 
     /** The highest revision written so far. Guarded by this. */
     private long writtenRevision = 1;
@@ -138,20 +135,20 @@ class WatchLoadTest {
         assertEquals(0, state.watches().pendingEventCount());
         assertEquals(0, memory.responses().usedBytes());
         assertEquals(0, memory.connections().usedBytes());
-        assertEquals(0, state.pins().count());
+        assertEquals(0, state.kv().pins().count());
         state.close();
         store.close();
     }
 
-    private StateMachine openStateMachine(Random random) {
+    private StateWriter openStateMachine(Random random) {
         // The smallest budgets leave room for only a few events, so that evictions are frequent.
         memory = MemoryBudget.ofHeap(200_000L << random.nextInt(10));
         StateOptions options = new StateOptions(random.nextInt(5000), random.nextInt(5000), memory);
-        return StateMachine.open(
+        return StateWriter.open(
                 store, options, task -> Thread.ofVirtual().name("dispatch").start(task));
     }
 
-    private synchronized void setState(StateMachine next) {
+    private synchronized void setState(StateWriter next) {
         state = next;
         notifyAll();
     }
@@ -171,7 +168,7 @@ class WatchLoadTest {
     }
 
     /** Waits until a state machine other than the given closed one is running. */
-    private synchronized StateMachine awaitState(StateMachine closedMachine)
+    private synchronized StateWriter awaitState(StateWriter closedMachine)
             throws InterruptedException {
         while (state == null || state == closedMachine) wait();
         return state;
@@ -184,13 +181,13 @@ class WatchLoadTest {
     // ---- writer ----
 
     private void runWriter(Random random) {
-        StateMachine machine = state;
+        StateWriter machine = state;
         for (int i = 0; i < WRITES; i++) {
             long currentRevision = machine.revision();
-            apply(machine, randomCommand(random, currentRevision, machine.compactRevision()));
+            apply(machine, randomCommand(random, currentRevision, machine.kv().compactRevision()));
             recordWritten(machine.revision());
             if (random.nextInt(8) == 0) machine.commit(Durability.LAZY).join();
-            if (machine.isCompactionPending() && random.nextInt(4) == 0) {
+            if (machine.kv().isCompactionPending() && random.nextInt(4) == 0) {
                 machine.compactStep(1 + random.nextInt(200));
             }
             if (random.nextInt(100) == 0) machine.commit(Durability.SYNC).join();
@@ -198,20 +195,20 @@ class WatchLoadTest {
         }
     }
 
-    private void apply(StateMachine machine, Command command) {
+    private void apply(StateWriter machine, Command command) {
         List<Change> changes = expectedChanges(machine, command);
-        if (command instanceof Command.Compact(var revision, var physical)) {
-            validator.recordCompaction(revision);
+        if (command instanceof Command.Compact(var compact)) {
+            validator.recordCompaction(compact.getRevision());
         }
         log.add(command);
         machine.apply(command, new LogPosition(log.size(), 1));
         if (!changes.isEmpty()) validator.recordWrite(machine.revision(), changes);
     }
 
-    private StateMachine crashAndRecover(StateMachine machine, Random random) {
+    private StateWriter crashAndRecover(StateWriter machine, Random random) {
         replaceAndCloseState(null, machine);
         store = backend.crash(store, directory, backgroundExecutor);
-        StateMachine recoveredMachine = openStateMachine(random);
+        StateWriter recoveredMachine = openStateMachine(random);
         setState(recoveredMachine);
         // Replay while the readers are already reconnecting, so their start revisions may be in the
         // future.
@@ -221,7 +218,7 @@ class WatchLoadTest {
         return recoveredMachine;
     }
 
-    private void replaceAndCloseState(StateMachine next, StateMachine oldMachine) {
+    private void replaceAndCloseState(StateWriter next, StateWriter oldMachine) {
         setState(next);
         oldMachine.close();
     }
@@ -246,9 +243,9 @@ class WatchLoadTest {
         List<Command.Op> ops = new ArrayList<>();
         int first = random.nextInt(KEYS - 5);
         for (int i = 0; i < 4; i++) {
-            ops.add(op(Requests.put(keyName(first + i), "t" + random.nextInt())));
+            ops.add(Requests.put(keyName(first + i), "t" + random.nextInt()));
         }
-        ops.add(random.nextInt(5), op(Requests.delete(keyName(first + 4))));
+        ops.add(random.nextInt(5), Requests.delete(keyName(first + 4)));
         return txn(List.of(), ops, List.of());
     }
 
@@ -261,20 +258,20 @@ class WatchLoadTest {
     }
 
     /** Computes the changes that a command will make, using ordinary reads. */
-    private static List<Change> expectedChanges(StateMachine machine, Command command) {
+    private static List<Change> expectedChanges(StateWriter machine, Command command) {
         List<Change> changes = new ArrayList<>();
         switch (command) {
-            case Command.Put put -> changes.add(new Change(text(put.key()), text(put.value())));
+            case Command.Put put -> changes.add(new Change(text(put.key()), put.request().getValue().toStringUtf8()));
             case Command.DeleteRange delete ->
-                    machine.range(RangeQuery.range(delete.key(), delete.rangeEnd()))
+                    machine.kv().range(RangeQuery.range(delete.key(), delete.rangeEnd()))
                             .kvs()
                             .forEach(kv -> changes.add(new Change(text(kv.key()), null)));
             case Command.Txn txn -> {
                 for (Command.Op op : txn.success()) {
-                    if (op instanceof Command.PutOp(var put)) {
+                    if (op instanceof Command.Put put) {
                         changes.addAll(expectedChanges(machine, put));
                     }
-                    if (op instanceof Command.DeleteRangeOp(var delete)) {
+                    if (op instanceof Command.DeleteRange delete) {
                         changes.addAll(expectedChanges(machine, delete));
                     }
                 }
@@ -316,7 +313,7 @@ class WatchLoadTest {
         }
 
         Void readUntilLastWrite() throws InterruptedException {
-            StateMachine machine = null;
+            StateWriter machine = null;
             while (!hasSeenLastWrite()) {
                 machine = awaitState(hubClosed ? machine : null);
                 runWatchSession(machine);
@@ -324,7 +321,7 @@ class WatchLoadTest {
             return null;
         }
 
-        private void runWatchSession(StateMachine machine) throws InterruptedException {
+        private void runWatchSession(StateWriter machine) throws InterruptedException {
             KeyRange range = KeyRange.of(startKey, rangeEnd);
             responses = new ArrayList<>();
             sessions.add(
@@ -373,7 +370,7 @@ class WatchLoadTest {
                     && Math.max(progressRevision, nextRevision - 1) >= writtenRevision();
         }
 
-        private void injectRandomActions(WatchStream stream, StateMachine machine)
+        private void injectRandomActions(WatchStream stream, StateWriter machine)
                 throws InterruptedException {
             if (random.nextInt(20) == 0) stream.requestProgress();
             if (random.nextInt(500) == 0) sessionEnded = true;

@@ -1,7 +1,6 @@
 package io.quorate.engine.state.watch;
 
 import static io.quorate.engine.state.Requests.bytes;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -12,22 +11,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests that watches stay within the memory budget, and lose no events because of it. */
 class WatchMemoryTest {
@@ -44,7 +41,7 @@ class WatchMemoryTest {
 
     WatchMemoryTest() {
         fixture.state =
-                StateMachine.open(
+                StateWriter.open(
                         fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
         hub = fixture.state.watches();
     }
@@ -54,7 +51,7 @@ class WatchMemoryTest {
         clients.forEach(WatchClient::close);
         assertEquals(0, responses.usedBytes());
         assertEquals(0, budget.connections().usedBytes());
-        assertEquals(0, fixture.state.pins().count());
+        assertEquals(0, fixture.state.kv().pins().count());
         assertEquals(0, hub.pendingEventCount());
         assertEquals(0, hub.slowWatcherCount());
         fixture.close();

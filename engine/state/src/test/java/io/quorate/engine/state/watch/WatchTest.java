@@ -5,7 +5,6 @@ import static io.quorate.engine.state.Requests.delete;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,19 +12,19 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests the messages that a watch stream delivers. */
 class WatchTest {
@@ -91,11 +90,11 @@ class WatchTest {
         client.watch("a", "z", 0);
         client.watch("b", 0);
         Command.Op nested =
-                op(txn(List.of(), List.of(op(put("e", "5")), op(put("b", "6"))), List.of()));
+                txn(List.of(), List.of(put("e", "5"), put("b", "6")), List.of());
         fixture.txn(
                 txn(
                         List.of(),
-                        List.of(op(put("c", "1")), op(delete("d", "e")), op(put("a", "2")), nested),
+                        List.of(put("c", "1"), delete("d", "e"), put("a", "2"), nested),
                         List.of()));
         assertEquals(
                 "created 0 @4 | created 1 @4"
@@ -132,7 +131,7 @@ class WatchTest {
         fixture.txn(txn(List.of(), List.of(op(Requests.get("a").build())), List.of()));
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
-                new Command.Put(bytes("a"), bytes(""), 0, false, true, false));
+                new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("")).setIgnoreValue(true).build()));
         assertEquals("created 0 @1", client.drainAsText());
     }
 
@@ -157,7 +156,7 @@ class WatchTest {
     void longHistoryArrivesInBatchesOfWholeRevisions() {
         for (int i = 0; i < 2500; i++) {
             fixture.txn(
-                    txn(List.of(), List.of(op(put("a", "" + i)), op(put("b", "" + i))), List.of()));
+                    txn(List.of(), List.of(put("a", "" + i), put("b", "" + i)), List.of()));
             if (i == 1700) fixture.commit();
         }
         client.watch("a", "c", 1);

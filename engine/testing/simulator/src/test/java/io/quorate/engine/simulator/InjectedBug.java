@@ -1,7 +1,6 @@
 package io.quorate.engine.simulator;
 
 import io.quorate.engine.simulator.scenario.Scenario;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -116,7 +115,7 @@ enum InjectedBug {
                     + "            command = new Command.Compact(1, false);\n"
                     + "        }\n"),
     USERS_NOT_RELOADED_WITH_A_SNAPSHOT(
-            "state/src/main/java/io/quorate/engine/state/StateMachine.java",
+            "state/src/main/java/io/quorate/engine/state/AppliedState.java",
             "            components = loadComponents(view, components.leases());\n",
             """
             var loaded = loadComponents(view, components.leases());

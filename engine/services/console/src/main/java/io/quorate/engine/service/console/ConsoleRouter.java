@@ -20,8 +20,7 @@ import io.quorate.engine.service.console.status.MetricsQuery;
 import io.quorate.engine.service.console.status.SupportBundleQuery;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServerInfo;
-import io.quorate.engine.state.StateMachine;
-
+import io.quorate.engine.state.StateReader;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +79,7 @@ final class ConsoleRouter {
 
     private static Map<String, QueryHandler> createHandlers(
             ExtensionHost host, ServerInfo serverInfo, InstantSource clock) {
-        StateMachine state = host.node().state();
+        StateReader state = host.node().state();
         var metrics = new MetricsQuery(host.metrics());
         var cluster = new ClusterStatusCollector(host.node(), serverInfo, metrics, clock);
         return Map.ofEntries(

@@ -18,7 +18,6 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.storage.StorageException;
-
 import java.lang.System.Logger.Level;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,19 +40,7 @@ final class HealthEndpoints implements HttpService {
 
     /** Reads at most one key, without its value. */
     private static final RangeQuery FIRST_KEY_QUERY =
-            new RangeQuery(
-                    new byte[] {0},
-                    new byte[] {0},
-                    1,
-                    0,
-                    RangeQuery.Order.NONE,
-                    RangeQuery.SortTarget.KEY,
-                    true,
-                    false,
-                    0,
-                    0,
-                    0,
-                    0);
+            RangeQuery.range(new byte[] {0}, new byte[] {0}).with(query -> query.setLimit(1).setKeysOnly(true));
 
     private final Node node;
     private final MetricRegistry metrics;
@@ -274,7 +261,7 @@ final class HealthEndpoints implements HttpService {
         TraceSpan span = tracer.isPresent() ? tracer.get().startOperation("range") : null;
         try {
             if (linearizable) node.readBarrier().join();
-            node.state().range(FIRST_KEY_QUERY);
+            node.state().kv().range(FIRST_KEY_QUERY);
             return "";
         } catch (CompletionException e) {
             return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
@@ -298,7 +285,7 @@ final class HealthEndpoints implements HttpService {
 
     private String checkNotLearner() {
         boolean learner =
-                node.state().members().stream()
+                node.state().membership().members().stream()
                         .anyMatch(member -> member.id() == node.memberId() && member.learner());
         return learner ? "not supported for learner" : "";
     }

@@ -17,7 +17,6 @@ import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -146,7 +145,7 @@ final class MembersEndpoints implements HttpService {
 
     private void sendMembers(ServerRequest request, ServerResponse response) {
         response.header(PlainResponses.APPLICATION_JSON);
-        byte[] membersJson = MemberJson.writeList(node.state().members());
+        byte[] membersJson = MemberJson.writeList(node.state().membership().members());
         PlainResponses.send(
                 request, response, new String(membersJson, StandardCharsets.UTF_8) + "\n");
     }

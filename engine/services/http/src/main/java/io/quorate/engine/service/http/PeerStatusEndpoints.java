@@ -17,9 +17,8 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.KvHash;
-import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreHash;
-
+import io.quorate.engine.v2store.V2StoreReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -84,7 +83,7 @@ final class PeerStatusEndpoints implements HttpService {
         json.name("term").value(node.term());
         json.name("committed").value(node.committedIndex());
         json.name("applied").value(node.appliedIndex());
-        json.name("bytes").value(node.state().sizeOnDisk());
+        json.name("bytes").value(node.state().storage().sizeOnDisk());
         json.name("millis").value(clock.millis());
         json.name("version").value(ServerVersion.release());
         json.name("backend").value(backend);
@@ -106,7 +105,7 @@ final class PeerStatusEndpoints implements HttpService {
         }
         response.header(TEXT_CONTENT_TYPE);
         PlainResponses.send(
-                request, response, Boolean.toString(node.state().downgrade().enabled()));
+                request, response, Boolean.toString(node.state().membership().downgrade().enabled()));
     }
 
     /**
@@ -160,7 +159,7 @@ final class PeerStatusEndpoints implements HttpService {
         if (rejectIfOtherCluster(request, response)) {
             return;
         }
-        V2Store store = node.state().v2Store();
+        V2StoreReader store = node.state().v2Store();
         String indexParameter = request.query().first("index").orElse("0");
         Optional<V2StoreHash> hash;
         try {

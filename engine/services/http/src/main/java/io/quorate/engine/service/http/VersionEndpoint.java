@@ -22,7 +22,7 @@ final class VersionEndpoint implements HttpService {
     }
 
     private void handleVersion(ServerRequest request, ServerResponse response) {
-        String clusterVersion = node.state().clusterVersion().orElse("");
+        String clusterVersion = node.state().membership().clusterVersion().orElse("");
         response.header(PlainResponses.APPLICATION_JSON);
         PlainResponses.send(
                 request,

@@ -34,7 +34,6 @@ import io.quorate.engine.service.v3.service.MaintenanceService;
 import io.quorate.engine.service.v3.service.ReadMetrics;
 import io.quorate.engine.service.v3.tracing.TracingInterceptor;
 import io.quorate.engine.service.v3.watch.WatchService;
-
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,7 +94,7 @@ public final class V3Services {
                                 node::expectsLeader, node.electionTimeout().toNanos(), timer),
                         new LearnerInterceptor(node::isLearner),
                         new PreconditionInterceptor(
-                                () -> node.state().clusterVersion().isPresent(),
+                                () -> node.state().membership().clusterVersion().isPresent(),
                                 node::expectsLeader,
                                 metrics),
                         new MetricsInterceptor(

@@ -4,8 +4,6 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;
-
-import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
@@ -141,14 +139,14 @@ final class AuthWorkload {
     }
 
     /** Returns a permission that usually covers all keys of the workload. */
-    private Optional<Permission> randomPermission() {
+    private Permission randomPermission() {
         int type = random.nextInt(3) == 0 ? random.nextInt(2) : Permission.READWRITE;
         byte[] key = RegisterWorkload.bytes("k");
-        return Optional.of(
+        return 
                 switch (random.nextInt(4)) {
                     case 0 -> new Permission(type, RegisterWorkload.bytes("k0"), NO_RANGE_END);
                     case 1 -> new Permission(type, key, new byte[1]);
                     default -> new Permission(type, key, RegisterWorkload.bytes("l"));
-                });
+                };
     }
 }

@@ -16,14 +16,12 @@ import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Crashes members at {@link CrashPoint}s. After each event it derives from every member's log,
@@ -209,17 +207,17 @@ public final class CrashInjector {
     private boolean isPublished(NodeIncarnation incarnation) {
         Machine leader = cluster.leader();
         return leader != null
-                && leader.incarnation().node().state().members().stream()
+                && leader.incarnation().node().state().membership().members().stream()
                         .anyMatch(m ->
                                 m.id() == incarnation.machine().id() && !m.clientUrls().isEmpty());
     }
 
     private static boolean precedesOwnAddition(NodeIncarnation incarnation) {
         long id = incarnation.machine().id();
-        List<Member> members = incarnation.node().state().members();
+        List<Member> members = incarnation.node().state().membership().members();
         return !members.isEmpty()
                 && members.stream().noneMatch(member -> member.id() == id)
-                && !incarnation.node().state().isRemovedMember(id);
+                && !incarnation.node().state().membership().isRemoved(id);
     }
 
     private void observeChanges(NodeIncarnation incarnation, MemberProgress memberProgress) {

@@ -1,7 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
 import com.google.protobuf.UnknownFieldSet;
-
 import io.quorate.engine.node.Node;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.auth.AuthState;
@@ -9,9 +8,6 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients that grant leases, attach a key to each, renew some for a while and revoke some. One more
@@ -153,7 +150,7 @@ final class LeaseWorkload {
         NodeIncarnation member = cluster.randomIncarnation();
         if (member == null) return;
         byte[] key = RegisterWorkload.bytes(KEY_PREFIX + lease.id);
-        var put = new Command.Put(key, key, lease.id, false, false, false);
+        var put = new Command.Put(key, key, lease.id);
         onSuccess(member, member.node().propose(put), _ -> scheduleRenewOrRevoke(lease));
     }
 
@@ -291,7 +288,7 @@ final class LeaseWorkload {
                         auth.revision(),
                         auth.enabled());
         if (probeApplied.getNow(false) && epoch.equals(probeEpoch)) {
-            node.state().leases().forEach(this::checkNotOverdue);
+            node.state().leases().all().forEach(this::checkNotOverdue);
             checkHeldLease(node);
         } else {
             availableSince = now();
@@ -320,7 +317,7 @@ final class LeaseWorkload {
 
     private void checkHeldLease(Node leader) {
         TrackedLease lease = heldLease;
-        if (lease == null || leader.state().lease(lease.id).isPresent()) return;
+        if (lease == null || leader.state().leases().get(lease.id).isPresent()) return;
         if (availableSince <= lease.renewalRequestTime) {
             throw violation(
                     "lease lost: lease %d was kept alive in an available cluster"

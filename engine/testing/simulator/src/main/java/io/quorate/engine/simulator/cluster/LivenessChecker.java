@@ -3,7 +3,6 @@ package io.quorate.engine.simulator.cluster;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.model.Member;
-
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -42,7 +41,7 @@ final class LivenessChecker {
         Machine leader = cluster.leader();
         if (leader == null) return;
         List<Long> voterIds =
-                leader.incarnation().node().state().members().stream()
+                leader.incarnation().node().state().membership().members().stream()
                         .filter(member -> !member.learner())
                         .map(Member::id)
                         .toList();
@@ -70,7 +69,7 @@ final class LivenessChecker {
                 "no entry was committed " + situation);
         require(
                 ttlSeconds * SECOND + BOUND_NANOS,
-                () -> node.state().lease(LEASE_ID).isEmpty(),
+                () -> node.state().leases().get(LEASE_ID).isEmpty(),
                 "a lease did not expire " + situation);
     }
 

@@ -6,7 +6,6 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
-
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
@@ -362,7 +361,7 @@ public final class Nemesis {
 
     private void promoteLearner(Machine leader) {
         Node node = leader.incarnation().node();
-        List<Member> learners = node.state().members().stream().filter(Member::learner).toList();
+        List<Member> learners = node.state().membership().members().stream().filter(Member::learner).toList();
         // A follower would forward the request to the leader over HTTP, which is not simulated.
         if (!learners.isEmpty() && node.leader() == node.memberId()) {
             long learnerId = learners.get(random.nextInt(learners.size())).id();
@@ -372,7 +371,7 @@ public final class Nemesis {
 
     private void removeMember(Machine machine) {
         Node node = machine.incarnation().node();
-        List<Member> members = node.state().members();
+        List<Member> members = node.state().membership().members();
         if (members.size() > 1) {
             long memberId = members.get(random.nextInt(members.size())).id();
             node.reconfigure(new Command.MemberRemove(memberId));
@@ -382,7 +381,7 @@ public final class Nemesis {
     /** Restarts a member with another transport, so that the cluster enters or leaves version 0. */
     private void changeRequestedProtocol(Machine victim, Machine leader) {
         // At version 0, the first cluster version is negotiated over HTTP, which is not simulated.
-        if (leader.incarnation().node().state().clusterVersion().isEmpty()) return;
+        if (leader.incarnation().node().state().membership().clusterVersion().isEmpty()) return;
         Machine machine =
                 cluster.machines().stream()
                         .filter(other -> other.isUp() && other.requestsEtcdProtocol)
@@ -398,7 +397,7 @@ public final class Nemesis {
      */
     private void loseVolume(Machine victim) {
         if (cluster.settings().initialCluster().size() == 1
-                || victim.incarnation().node().state().members().stream()
+                || victim.incarnation().node().state().membership().members().stream()
                                 .filter(member -> !member.learner())
                                 .count()
                         < 3
@@ -412,7 +411,7 @@ public final class Nemesis {
     private static boolean hasSeenStart(Machine observer, Machine subject) {
         return observer.isUp()
                 && !observer.hasLostVolume()
-                && observer.incarnation().node().state().members().stream()
+                && observer.incarnation().node().state().membership().members().stream()
                         .anyMatch(m -> m.id() == subject.id() && !m.clientUrls().isEmpty());
     }
 

@@ -10,7 +10,6 @@ import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -93,7 +92,7 @@ final class NodeIncarnation implements NodeListener, Workers {
     private void checkRecoveredState() {
         checkStateGauges();
         boolean learner =
-                node.state().members().stream()
+                node.state().membership().members().stream()
                         .anyMatch(member -> member.id() == machine.id() && member.learner());
         checkGauges("etcd_server_is_learner", learner ? List.of("") : List.of());
         LogImage image = log.image();
@@ -113,7 +112,7 @@ final class NodeIncarnation implements NodeListener, Workers {
     void checkStateGauges() {
         checkGauges(
                 "etcd_network_known_peers",
-                node.state().members().stream()
+                node.state().membership().members().stream()
                         .map(member -> "Remote=\"%x\"".formatted(member.id()))
                         .toList());
         checkGauges(

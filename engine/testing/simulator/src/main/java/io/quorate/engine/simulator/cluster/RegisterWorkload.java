@@ -2,6 +2,10 @@ package io.quorate.engine.simulator.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.engine.checker.LinearizabilityChecker;
 import io.quorate.engine.checker.Operation;
 import io.quorate.engine.checker.RegisterModel;
@@ -15,9 +19,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
-
-import org.jspecify.annotations.Nullable;
-
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients that read, write and compare-and-swap keys, and record the history for the
@@ -224,8 +227,7 @@ final class RegisterWorkload {
                     case RegisterModel.Write(String value) ->
                             node.propose(
                                             value == null
-                                                    ? new Command.DeleteRange(
-                                                            key, NO_RANGE_END, false)
+                                                    ? new Command.DeleteRange(key, NO_RANGE_END)
                                                     : putCommand(key, value),
                                             caller)
                                     .thenApply(result -> RegisterModel.Output.WRITTEN);
@@ -269,30 +271,18 @@ final class RegisterWorkload {
     }
 
     static Command.Put putCommand(byte[] key, String value) {
-        return new Command.Put(key, bytes(value), 0, false, false, false);
+        return new Command.Put(key, bytes(value), 0);
     }
 
     private static Command compareAndSwapCommand(
             byte[] key, @Nullable String expected, String value) {
-        Command.Compare compare =
+        Compare compare =
                 expected == null
-                        ? new Command.Compare(
-                                key,
-                                NO_RANGE_END,
-                                Command.Target.VERSION,
-                                Command.CompareResult.EQUAL,
-                                0,
-                                NO_RANGE_END)
-                        : new Command.Compare(
-                                key,
-                                NO_RANGE_END,
-                                Command.Target.VALUE,
-                                Command.CompareResult.EQUAL,
-                                0,
-                                bytes(expected));
+                        ? Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.VERSION).setResult(CompareResult.EQUAL).setVersion(0).build()
+                        : Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.VALUE).setResult(CompareResult.EQUAL).setValue(ByteString.copyFromUtf8(expected)).build();
         return new Command.Txn(
                 List.of(compare),
-                List.of(new Command.PutOp(putCommand(key, value))),
+                List.of(putCommand(key, value)),
                 List.of(new Command.RangeOp(RangeQuery.single(key))));
     }
 
@@ -311,7 +301,7 @@ final class RegisterWorkload {
     private static @Nullable String read(Node node, Caller caller, byte[] key) {
         RangeQuery query = RangeQuery.single(key);
         node.state().auth().requireRead(caller, query);
-        String value = firstValue(node.state().range(query));
+        String value = firstValue(node.state().kv().range(query));
         node.state().auth().requireCurrentRevision(caller);
         return value;
     }

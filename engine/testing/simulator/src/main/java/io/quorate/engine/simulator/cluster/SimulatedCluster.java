@@ -16,9 +16,6 @@ import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.KvHash;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,6 +26,7 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** A simulated cluster with its workloads, faults and invariant checks. */
 public final class SimulatedCluster {
@@ -208,7 +206,7 @@ public final class SimulatedCluster {
                 continue;
             }
             Node node = machine.incarnation().node();
-            List<Member> members = node.state().members();
+            List<Member> members = node.state().membership().members();
             if (members.stream().anyMatch(member -> member.id() == id)) {
                 ExistingCluster existingCluster = new ExistingCluster(node.clusterId(), members);
                 Machine newMachine = new Machine(this, name, id, Optional.of(existingCluster));
@@ -378,7 +376,7 @@ public final class SimulatedCluster {
             }
         }
         for (Machine machine : List.copyOf(machines)) {
-            for (Member member : machine.incarnation().node().state().members()) {
+            for (Member member : machine.incarnation().node().state().membership().members()) {
                 String url = member.peerUrls().getFirst();
                 startJoinerIfAdded(
                         url.substring("http://".length(), url.lastIndexOf(':')), member.id());
@@ -393,7 +391,7 @@ public final class SimulatedCluster {
     private boolean isStuckAfterSelfRemoval() {
         for (Machine machine : machines) {
             List<Member> voters =
-                    machine.incarnation().node().state().members().stream()
+                    machine.incarnation().node().state().membership().members().stream()
                             .filter(member -> !member.learner())
                             .toList();
             if (voters.size() == 2
@@ -415,12 +413,12 @@ public final class SimulatedCluster {
         }
         Node node = leader.incarnation().node();
         boolean requestsEtcdProtocol =
-                node.state().members().stream()
+                node.state().membership().members().stream()
                         .map(member -> findMachine(member.id()))
                         .anyMatch(machine -> machine != null && machine.requestsEtcdProtocol);
         int protocolVersion = requestsEtcdProtocol ? ClusterProtocol.ETCD : ClusterProtocol.LATEST;
         KvHash hash = null;
-        for (Member member : node.state().members()) {
+        for (Member member : node.state().membership().members()) {
             Machine machine = findMachine(member.id());
             if (machine == null || !machine.isUp()) {
                 return false;
@@ -428,14 +426,14 @@ public final class SimulatedCluster {
             Node other = machine.incarnation().node();
             if (other.appliedIndex() < node.committedIndex()
                     || other.state().protocol().version() != protocolVersion
-                    || other.state().isCompactionPending()
-                    || !other.state().leases().isEmpty()
+                    || other.state().kv().isCompactionPending()
+                    || !other.state().leases().all().isEmpty()
                     || other.state().revision() != node.state().revision()
                     || machine.lastWatchedRevision != node.state().revision()) {
                 return false;
             }
         }
-        for (Member member : node.state().members()) {
+        for (Member member : node.state().membership().members()) {
             KvHash other = requireNonNull(findMachine(member.id())).incarnation().node().hashKv(0);
             if (hash != null && !hash.equals(other)) {
                 throw new InvariantViolationError(
@@ -473,7 +471,7 @@ public final class SimulatedCluster {
                                         node.committedIndex(),
                                         node.appliedIndex(),
                                         machine.incarnation().log().lastIndex(),
-                                        node.state().members().stream()
+                                        node.state().membership().members().stream()
                                                 .map(m ->
                                                         Long.toHexString(m.id())
                                                                 + (m.learner() ? " learner" : ""))

@@ -9,7 +9,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreHash;
-
+import io.quorate.engine.v2store.V2StoreReader;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -104,8 +104,8 @@ final class V2Workload {
      * differ, because keys keep expiring.
      */
     void checkHashesMatch(Node leader) {
-        V2Store store = leader.state().v2Store();
-        for (Member member : leader.state().members()) {
+        V2StoreReader store = leader.state().v2Store();
+        for (Member member : leader.state().membership().members()) {
             V2StoreHash hash =
                     requireNonNull(cluster.findMachine(member.id()))
                             .incarnation()

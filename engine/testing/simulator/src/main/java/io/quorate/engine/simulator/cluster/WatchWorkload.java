@@ -2,13 +2,12 @@ package io.quorate.engine.simulator.cluster;
 
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
-
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -69,7 +68,7 @@ final class WatchWorkload {
         }
 
         private void createWatch(long startRevision) {
-            initialCompactRevision = incarnation.node().state().compactRevision();
+            initialCompactRevision = incarnation.node().state().kv().compactRevision();
             stream.create(
                     0,
                     new WatchQuery(
@@ -89,7 +88,7 @@ final class WatchWorkload {
         @Override
         public void run() {
             scheduled = false;
-            StateMachine state = incarnation.node().state();
+            StateReader state = incarnation.node().state();
             if (lagging) evictUndeliveredEvents(state);
             WatchMessage message = stream.next();
             while (message != null) {
@@ -103,7 +102,7 @@ final class WatchWorkload {
         }
 
         /** Acts as a response that needs all the memory. */
-        private static void evictUndeliveredEvents(StateMachine state) {
+        private static void evictUndeliveredEvents(StateReader state) {
             MemoryPool responses = state.memoryBudget().responses();
             long bytes = responses.capacityBytes();
             var _ = responses.acquire(bytes).thenRun(() -> responses.release(bytes));

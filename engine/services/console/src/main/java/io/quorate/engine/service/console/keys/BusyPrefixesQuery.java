@@ -3,13 +3,12 @@ package io.quorate.engine.service.console.keys;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.schema.KeyRecords;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
-
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -20,7 +19,7 @@ import java.util.TreeMap;
  * Finds the children of a prefix with the highest number of recent writes. Scans the
  * revision-ordered store backwards on demand, so the write path keeps no counters.
  */
-public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
+public record BusyPrefixesQuery(StateReader state) implements QueryHandler {
     private static final int MAX_CHANGES = 10_000;
     private static final int MAX_RESULTS = 100;
 
@@ -42,8 +41,8 @@ public record BusyPrefixesQuery(StateMachine state) implements QueryHandler {
         QueryBudget budget = context.budget();
         Map<KeyTreeNode, PrefixStats.Entry> stats = new TreeMap<>(KeyTreeNode.ORDER);
         // Versions that survived a compaction are not a record of write activity.
-        byte[] oldestRevisionKey = KeyRecords.revisionKey(state.compactRevision() + 1);
-        try (ReadView view = state.view();
+        byte[] oldestRevisionKey = KeyRecords.revisionKey(state.kv().compactRevision() + 1);
+        try (ReadView view = state.storage().view();
                 Cursor cursor = view.cursor(Keyspaces.KEY, oldestRevisionKey, null, true)) {
             for (int scanned = 0;
                     scanned < MAX_CHANGES && budget.tryStep() && cursor.next();

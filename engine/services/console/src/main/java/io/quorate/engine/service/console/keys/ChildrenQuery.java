@@ -2,10 +2,9 @@ package io.quorate.engine.service.console.keys;
 
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +14,7 @@ import java.util.Optional;
  * through the index, so each child costs O(log n) however many keys it contains, and no values are
  * read.
  */
-public record ChildrenQuery(StateMachine state) implements QueryHandler {
+public record ChildrenQuery(StateReader state) implements QueryHandler {
     static final int PAGE_SIZE = 100;
 
     record Child(byte[] key, boolean directory, int keys) {}

@@ -2,10 +2,9 @@ package io.quorate.engine.service.console.keys;
 
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.KeyScan;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +13,7 @@ import java.util.Optional;
  * Lists the changes of a key, newest first and across deletions. The console fetches the values
  * through the v3 API.
  */
-public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
+public record KeyHistoryQuery(StateReader state) implements QueryHandler {
     static final int PAGE_SIZE = 50;
 
     /**
@@ -36,7 +35,7 @@ public record KeyHistoryQuery(StateMachine state) implements QueryHandler {
     public Page execute(QueryContext context) {
         byte[] key = context.arguments().key();
         if (!context.user().canRead(key)) throw EtcdError.PERMISSION_DENIED.exception();
-        return state.scan(scan -> readPage(scan, key, context));
+        return state.kv().scan(scan -> readPage(scan, key, context));
     }
 
     private static Page readPage(KeyScan scan, byte[] key, QueryContext context) {

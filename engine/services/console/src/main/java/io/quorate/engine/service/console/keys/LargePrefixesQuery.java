@@ -3,10 +3,9 @@ package io.quorate.engine.service.console.keys;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,7 +17,7 @@ import java.util.TreeMap;
  * Finds the largest children of a prefix. Key counts are exact and come from the index. Sizes are
  * estimated by sampling, so the cost does not grow with the number of keys.
  */
-public record LargePrefixesQuery(StateMachine state) implements QueryHandler {
+public record LargePrefixesQuery(StateReader state) implements QueryHandler {
     private static final int PROBE_COUNT = 100;
     private static final int SAMPLE_SIZE = 64;
 

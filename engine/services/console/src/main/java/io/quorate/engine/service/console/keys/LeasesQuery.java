@@ -6,7 +6,6 @@ import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.state.lease.Lease;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +44,7 @@ public record LeasesQuery(Node node) implements QueryHandler {
         QueryBudget budget = context.budget();
         long[] ids =
                 budget.tryStep()
-                        ? node.state().leases().stream().mapToLong(Lease::id).sorted().toArray()
+                        ? node.state().leases().all().stream().mapToLong(Lease::id).sorted().toArray()
                         : new long[0];
         budget.chargeMemory((long) Long.BYTES * ids.length);
         List<VisibleLease> visibleLeases = new ArrayList<>();
@@ -53,7 +52,7 @@ public record LeasesQuery(Node node) implements QueryHandler {
         for (;
                 position < ids.length && visibleLeases.size() < PAGE_SIZE && budget.tryStep();
                 position++) {
-            List<byte[]> keys = node.state().leaseKeys(ids[position]);
+            List<byte[]> keys = node.state().leases().keys(ids[position]);
             if (!context.user().canSeeLease(keys)) continue;
             visibleLeases.add(
                     new VisibleLease(

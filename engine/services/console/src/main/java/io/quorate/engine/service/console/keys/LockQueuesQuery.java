@@ -4,11 +4,10 @@ import io.quorate.api.common.Latin1Strings;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
-
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -23,7 +22,7 @@ import java.util.TreeSet;
  * is reported only if it was scanned completely, because a partial scan could name the wrong
  * holder.
  */
-public record LockQueuesQuery(StateMachine state) implements QueryHandler {
+public record LockQueuesQuery(StateReader state) implements QueryHandler {
     private static final int MAX_QUEUES = 100;
     private static final int MAX_LISTED_WAITERS = 10;
     private static final int MAX_VALUE_BYTES = 100;
@@ -55,12 +54,12 @@ public record LockQueuesQuery(StateMachine state) implements QueryHandler {
         Map<byte[], Queue> queues = new TreeMap<>(Arrays::compareUnsigned);
         long[] leaseIds =
                 budget.tryStep()
-                        ? state.leases().stream().mapToLong(Lease::id).toArray()
+                        ? state.leases().all().stream().mapToLong(Lease::id).toArray()
                         : new long[0];
         budget.chargeMemory((long) Long.BYTES * leaseIds.length);
         for (long leaseId : leaseIds) {
             String id = Long.toString(leaseId, 16);
-            for (byte[] key : state.leaseKeys(leaseId)) {
+            for (byte[] key : state.leases().keys(leaseId)) {
                 if (queues.size() == MAX_QUEUES || !budget.tryStep()) {
                     return new QueueList(List.copyOf(queues.values()), false);
                 }

@@ -5,10 +5,9 @@ import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
-
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -18,7 +17,7 @@ import java.util.Optional;
  * Searches keys and, optionally, values for a substring. Deleted keys match by name until they are
  * compacted, which lets users reach their history.
  */
-public record SearchQuery(StateMachine state) implements QueryHandler {
+public record SearchQuery(StateReader state) implements QueryHandler {
     static final int PAGE_SIZE = 100;
     private static final int EXCERPT_BYTES_BEFORE = 16;
     private static final int EXCERPT_BYTES_AFTER = 80;

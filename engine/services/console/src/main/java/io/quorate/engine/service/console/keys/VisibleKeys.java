@@ -2,10 +2,10 @@ package io.quorate.engine.service.console.keys;
 
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,10 +17,10 @@ import java.util.function.Predicate;
  * counted and not scanned.
  */
 record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
-    /** Runs a query at a single revision; see {@link StateMachine#scan}. */
+    /** Runs a query at a single revision; see {@link KvReader#scan}. */
     static <T> T runQuery(
-            StateMachine state, QueryContext context, Function<VisibleKeys, T> query) {
-        return state.scan(scan -> query.apply(new VisibleKeys(scan, context.user())));
+            StateReader state, QueryContext context, Function<VisibleKeys, T> query) {
+        return state.kv().scan(scan -> query.apply(new VisibleKeys(scan, context.user())));
     }
 
     int count(KeySpan span) {

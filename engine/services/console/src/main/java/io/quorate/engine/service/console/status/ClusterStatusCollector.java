@@ -9,7 +9,6 @@ import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -68,7 +67,7 @@ public final class ClusterStatusCollector {
                         Long.toHexString(status.clusterId()),
                         status.term(),
                         node.state().revision(),
-                        node.state().compactRevision(),
+                        node.state().kv().compactRevision(),
                         disk,
                         metrics.memory(),
                         metrics.backup(),
@@ -106,7 +105,7 @@ public final class ClusterStatusCollector {
                 response.flatMap(PeerResponse::progress));
     }
 
-    /** An earlier build of Quorate does not report its version. */
+    /** The version is empty if the member did not report it. */
     private static String quorateVersion(String version) {
         return ("Quorate " + version).strip();
     }
@@ -128,7 +127,7 @@ public final class ClusterStatusCollector {
         if (System.nanoTime() - lastPollNanos < CACHE_TTL_NANOS) return peerResponses;
         Map<Long, PeerResponse> responses = new ConcurrentHashMap<>();
         try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Member member : node.state().members()) {
+            for (Member member : node.state().membership().members()) {
                 if (member.id() == node.memberId()) continue;
                 executor.execute(() ->
                         poll(member).ifPresent(response -> responses.put(member.id(), response)));

@@ -16,7 +16,7 @@ import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryThrottle;
 import io.quorate.engine.service.console.status.AccountQueries;
 import io.quorate.engine.service.console.status.SupportBundleQuery;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
@@ -24,9 +24,6 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
-
-import org.junit.jupiter.api.Test;
-
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -37,13 +34,14 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
 
 /** Runs the queries against a real state machine and compares them with a map of the keys. */
 class KeyQueriesTest {
     private static final byte[] EMPTY = {};
 
-    private final StateMachine state =
-            StateMachine.open(new MemoryStorageProvider().openState(new InMemoryStorageEnv()));
+    private final StateWriter state =
+            StateWriter.open(new MemoryStorageProvider().openState(new InMemoryStorageEnv()));
     private final TreeMap<String, String> model = new TreeMap<>();
     private long appliedIndex;
 
@@ -56,18 +54,12 @@ class KeyQueriesTest {
 
     private void put(String key, String value, long lease) {
         apply(
-                new Command.Put(
-                        Latin1Strings.toArray(key),
-                        Latin1Strings.toArray(value),
-                        lease,
-                        false,
-                        false,
-                        false));
+                new Command.Put(Latin1Strings.toArray(key), Latin1Strings.toArray(value), lease));
         model.put(key, value);
     }
 
     private void delete(String key) {
-        apply(new Command.DeleteRange(Latin1Strings.toArray(key), EMPTY, false));
+        apply(new Command.DeleteRange(Latin1Strings.toArray(key), EMPTY));
         model.remove(key);
     }
 
@@ -87,7 +79,7 @@ class KeyQueriesTest {
                             Permission.READ,
                             Latin1Strings.toArray(ranges[i]),
                             Latin1Strings.toArray(ranges[i + 1]));
-            apply(new AuthCommand.RoleGrantPermission("alice", Optional.of(permission)));
+            apply(new AuthCommand.RoleGrantPermission("alice", permission));
         }
         apply(new AuthCommand.Enable());
     }
@@ -198,7 +190,7 @@ class KeyQueriesTest {
         assertEquals(1, AccountQueries.listUsersAndRoles(context()).roles().size());
         for (int i = 0; i < 4; i++) {
             var permission = new Permission(Permission.READ, new byte[(1 << 20) + i], EMPTY);
-            apply(new AuthCommand.RoleGrantPermission("alice", Optional.of(permission)));
+            apply(new AuthCommand.RoleGrantPermission("alice", permission));
         }
         assertThrows(ConsoleException.class, () -> AccountQueries.listUsersAndRoles(context()));
     }

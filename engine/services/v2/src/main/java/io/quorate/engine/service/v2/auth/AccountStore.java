@@ -5,7 +5,7 @@ import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.LocalMember;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Command.Precondition;
@@ -17,7 +17,6 @@ import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreEvent;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -218,7 +217,7 @@ public final class AccountStore {
     }
 
     private boolean isActive(V2Node.File account) {
-        StateMachine state = member.node().state();
+        StateReader state = member.node().state();
         return !state.auth().enabled()
                 || AccountJson.isWrittenUnderV3Auth(account.value())
                         && account.modifiedIndex() > state.v2IndexAtAuthEnable();

@@ -14,7 +14,6 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
-
 import jakarta.inject.Inject;
 import jakarta.ws.rs.DELETE;
 import jakarta.ws.rs.GET;
@@ -25,7 +24,6 @@ import jakarta.ws.rs.PathParam;
 import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.core.Context;
 import jakarta.ws.rs.core.Response;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -52,7 +50,7 @@ public final class MembersResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("members").beginArray();
-        localMember.node().state().members().forEach(member -> writeMember(member, json));
+        localMember.node().state().membership().members().forEach(member -> writeMember(member, json));
         return responses.jsonLine(200, json.endArray().endObject());
     }
 
@@ -81,7 +79,7 @@ public final class MembersResource {
     }
 
     private Optional<Member> findMember(long id) {
-        return localMember.node().state().members().stream()
+        return localMember.node().state().membership().members().stream()
                 .filter(member -> member.id() == id)
                 .findAny();
     }
@@ -148,7 +146,7 @@ public final class MembersResource {
                 case PEER_URL_EXISTS -> new HttpStatusException(409, "membership: peerURL exists");
                 case MEMBER_EXISTS -> new HttpStatusException(409, "membership: ID exists");
                 case MEMBER_NOT_FOUND ->
-                        localMember.node().state().isRemovedMember(id)
+                        localMember.node().state().membership().isRemoved(id)
                                 ? new HttpStatusException(
                                         410, "Member permanently removed: " + hexId)
                                 : new HttpStatusException(404, "No such member: " + hexId);

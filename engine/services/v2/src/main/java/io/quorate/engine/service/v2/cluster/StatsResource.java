@@ -12,7 +12,6 @@ import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Statistics;
 import io.quorate.engine.v2store.V2Statistics.Operation;
-
 import jakarta.inject.Inject;
 import jakarta.ws.rs.GET;
 import jakarta.ws.rs.Path;
@@ -20,7 +19,6 @@ import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.core.Context;
 import jakarta.ws.rs.core.MediaType;
 import jakarta.ws.rs.core.Response;
-
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -99,7 +97,7 @@ public final class StatsResource {
         JsonWriter json = JsonWriter.goCompatible().beginObject();
         json.name("leader").value(Long.toHexString(node.memberId()));
         json.name("followers").beginObject();
-        for (Member member : node.state().members()) {
+        for (Member member : node.state().membership().members()) {
             if (member.id() != node.memberId()) {
                 json.name(Long.toHexString(member.id()));
                 write(node.appendStatistics().followerStats(member.id()), json);

@@ -9,8 +9,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Result;
-import io.quorate.engine.v2store.V2Store;
-
+import io.quorate.engine.v2store.V2StoreReader;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +33,7 @@ public final class LocalMember {
         return node;
     }
 
-    public V2Store store() {
+    public V2StoreReader store() {
         return node.state().v2Store();
     }
 
@@ -44,7 +43,7 @@ public final class LocalMember {
 
     /** Returns the name of this member; empty until it has joined. */
     public String name() {
-        return node.state().members().stream()
+        return node.state().membership().members().stream()
                 .filter(member -> member.id() == node.memberId())
                 .map(Member::name)
                 .findAny()

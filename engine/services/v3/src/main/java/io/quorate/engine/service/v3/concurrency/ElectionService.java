@@ -17,26 +17,24 @@ import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.api.proto.election.ResignResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.service.UnaryCalls;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
-
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Election service. The leader is the head of a {@link LockQueue}, and its proclaimed value is
@@ -171,7 +169,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         LockQueue.respondWithUnknownOnError(
                 observer,
                 () ->
-                        StateMachine.retryIfPinLost(
+                        KvReader.retryIfPinLost(
                                 () -> lockQueue.deferHead(prefix),
                                 head -> streamLeader(head, observer)));
     }

@@ -2,12 +2,17 @@ package io.quorate.engine.service.v3.concurrency;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareResult;
+import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.service.UnaryCalls;
 import io.quorate.engine.service.v3.tracing.CallTrace;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
@@ -16,17 +21,16 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
-
-import org.jspecify.annotations.Nullable;
-
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * FIFO wait queue for locks and elections: the keys under a prefix, ordered by create revision.
@@ -87,13 +91,13 @@ public final class LockQueue {
         long leaseId = lease == 0 ? grantSessionLease() : lease;
         byte[] prefix = keyPrefix(name);
         byte[] key = entryKey(prefix, leaseId);
-        var put = new Command.Put(key, value, leaseId, false, false, false);
+        var put = new Command.Put(key, value, leaseId);
         Command.Op headQuery = new Command.RangeOp(headQuery(prefix).withKeysOnly());
         Result.Txn result =
                 proposeTxn(
                         new Command.Txn(
                                 List.of(createRevisionEquals(key, 0)),
-                                List.of(new Command.PutOp(put), headQuery),
+                                List.of(put, headQuery),
                                 List.of(new Command.RangeOp(RangeQuery.single(key)), headQuery)));
         KeyValue ownKey =
                 result.succeeded()
@@ -148,7 +152,7 @@ public final class LockQueue {
         Command.Txn query = positionQuery(entry);
         Caller caller = authenticator.currentCaller();
         node.state().requirePermission(caller, query);
-        Result.Txn result = node.state().txn(query);
+        Result.Txn result = node.state().kv().txn(query);
         authenticator.authState().requireCurrentRevision(caller);
         List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
         if (ownKeys.isEmpty() || ownKeys.getFirst().createRevision() != entry.createRevision) {
@@ -167,7 +171,7 @@ public final class LockQueue {
                         new Command.RangeOp(
                                 firstKeyByCreateRevision(
                                                 entry.keyPrefix,
-                                                RangeQuery.Order.DESCEND,
+                                                SortOrder.DESCEND,
                                                 entry.createRevision - 1)
                                         .withKeysOnly())),
                 List.of());
@@ -215,7 +219,7 @@ public final class LockQueue {
 
     /** Removes an entry if it still exists, and returns the resulting revision. */
     long leave(byte[] key, long createRevision) {
-        var delete = new Command.DeleteRangeOp(new Command.DeleteRange(key, EMPTY, false));
+        var delete = new Command.DeleteRange(key, EMPTY);
         return proposeTxn(
                         new Command.Txn(
                                 List.of(createRevisionEquals(key, createRevision)),
@@ -241,7 +245,7 @@ public final class LockQueue {
      * exists.
      */
     Result.Txn updateValue(byte[] key, long createRevision, long lease, byte[] value) {
-        var put = new Command.PutOp(new Command.Put(key, value, lease, false, false, false));
+        var put = new Command.Put(key, value, lease);
         return proposeTxn(
                 new Command.Txn(
                         List.of(createRevisionEquals(key, createRevision)),
@@ -251,15 +255,15 @@ public final class LockQueue {
 
     /** Deletes a key, even if it belongs to another client. */
     Result.DeleteRange delete(byte[] key) {
-        var delete = new Command.DeleteRange(key, EMPTY, false);
+        var delete = new Command.DeleteRange(key, EMPTY);
         RequestValidator.check(delete);
         return (Result.DeleteRange) CallTrace.propose(node, delete, authenticator.currentCaller());
     }
 
     /** Returns the key at the head of the queue, if any, with a linearizable read. */
     RangeResult readHead(byte[] prefix) {
-        return StateMachine.retryIfPinLost(
-                () -> deferHead(prefix), head -> node.state().load(head, () -> false));
+        return KvReader.retryIfPinLost(
+                () -> deferHead(prefix), head -> node.state().kv().load(head, () -> false));
     }
 
     /** Like {@link #readHead}, but the key-value is deferred. */
@@ -268,7 +272,7 @@ public final class LockQueue {
         RangeQuery headQuery = headQuery(prefix);
         Caller caller = authenticator.currentCaller();
         authenticator.authState().requireRead(caller, headQuery);
-        RangeResult headResult = node.state().range(headQuery, /* inlineBytes= */ 1, () -> false);
+        RangeResult headResult = node.state().kv().range(headQuery, /* inlineBytes= */ 1, () -> false);
         authenticator.authState().requireCurrentRevision(caller);
         return headResult;
     }
@@ -282,10 +286,10 @@ public final class LockQueue {
 
     private Result.Txn proposeTxn(Command.Txn txn) {
         RequestValidator.check(txn, maxTxnOps);
-        RevisionPins.Pin pin = node.state().pinReadableRevisions();
+        RevisionPins.Pin pin = node.state().kv().pinReadableRevisions();
         try (pin) {
             Result result = CallTrace.propose(node, txn, authenticator.currentCaller());
-            return (Result.Txn) node.state().load(result);
+            return (Result.Txn) node.state().kv().load(result);
         }
     }
 
@@ -293,13 +297,12 @@ public final class LockQueue {
         return ((Result.RangeOpResult) result.results().get(opIndex)).range();
     }
 
-    private static Command.Compare createRevisionEquals(byte[] key, long revision) {
-        return new Command.Compare(
-                key, EMPTY, Command.Target.CREATE, Command.CompareResult.EQUAL, revision, EMPTY);
+    private static Compare createRevisionEquals(byte[] key, long revision) {
+        return Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.CREATE).setResult(CompareResult.EQUAL).setCreateRevision(revision).build();
     }
 
     private static RangeQuery headQuery(byte[] prefix) {
-        return firstKeyByCreateRevision(prefix, RangeQuery.Order.ASCEND, 0);
+        return firstKeyByCreateRevision(prefix, SortOrder.ASCEND, 0);
     }
 
     /**
@@ -307,20 +310,8 @@ public final class LockQueue {
      * maxCreateRevision} of 0 means no bound.
      */
     private static RangeQuery firstKeyByCreateRevision(
-            byte[] prefix, RangeQuery.Order order, long maxCreateRevision) {
-        return new RangeQuery(
-                prefix,
-                prefixEnd(prefix),
-                1,
-                0,
-                order,
-                RangeQuery.SortTarget.CREATE,
-                false,
-                false,
-                0,
-                0,
-                0,
-                maxCreateRevision);
+            byte[] prefix, SortOrder order, long maxCreateRevision) {
+        return RangeQuery.range(prefix, prefixEnd(prefix)).with(query -> query.setLimit(1).setSortOrder(order).setSortTarget(SortTarget.CREATE).setMaxCreateRevision(maxCreateRevision));
     }
 
     /** Returns {@code <name>/}. */

@@ -7,7 +7,7 @@ import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.api.proto.lock.UnlockResponse;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 
 /**
  * The Lock service. A lock is held while its key exists with its original create revision. That

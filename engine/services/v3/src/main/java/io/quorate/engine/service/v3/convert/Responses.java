@@ -11,6 +11,7 @@ import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 
 /** Converts state machine results to protobuf responses. They must have no deferred ranges. */
 public final class Responses {
@@ -98,13 +99,13 @@ public final class Responses {
         return switch (result) {
             case Result.RangeOpResult(var range) ->
                     op.setResponseRange(range(range, revisionOnlyHeader(range.revision()))).build();
-            case Result.PutOpResult(var put) ->
+            case Result.Put put ->
                     op.setResponsePut(put(put, revisionOnlyHeader(put.revision()))).build();
-            case Result.DeleteRangeOpResult(var delete) ->
+            case Result.DeleteRange delete ->
                     op.setResponseDeleteRange(
                                     deleteRange(delete, revisionOnlyHeader(delete.revision())))
                             .build();
-            case Result.TxnOpResult(var txn) ->
+            case Result.Txn txn ->
                     op.setResponseTxn(txn(txn, ResponseHeader.getDefaultInstance())).build();
         };
     }

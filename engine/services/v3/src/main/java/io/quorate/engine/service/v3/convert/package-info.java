@@ -1,5 +1,4 @@
 /**
- * Stateless conversions between protobuf messages and the commands, results and errors of the state
- * machine.
+ * Converts the results and errors of the state machine to protobuf responses and gRPC statuses.
  */
 package io.quorate.engine.service.v3.convert;

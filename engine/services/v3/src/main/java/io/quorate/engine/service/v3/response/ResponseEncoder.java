@@ -15,7 +15,6 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeScan;
-
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,15 +75,15 @@ record ResponseEncoder(PinnedReader reader, RangeBuffers buffers, FairYield fair
                     encoding.addMessage(
                             ResponseOp.RESPONSE_RANGE_FIELD_NUMBER,
                             range(range, Responses.revisionOnlyHeader(range.revision())));
-            case Result.PutOpResult(var put) ->
+            case Result.Put put ->
                     encoding.addMessage(
                             ResponseOp.RESPONSE_PUT_FIELD_NUMBER,
                             result(put, Responses.revisionOnlyHeader(put.revision())));
-            case Result.DeleteRangeOpResult(var delete) ->
+            case Result.DeleteRange delete ->
                     encoding.addMessage(
                             ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER,
                             result(delete, Responses.revisionOnlyHeader(delete.revision())));
-            case Result.TxnOpResult(var txn) ->
+            case Result.Txn txn ->
                     encoding.addMessage(
                             ResponseOp.RESPONSE_TXN_FIELD_NUMBER,
                             result(txn, ResponseHeader.getDefaultInstance()));

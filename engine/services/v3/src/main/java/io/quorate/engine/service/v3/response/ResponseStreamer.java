@@ -2,7 +2,6 @@ package io.quorate.engine.service.v3.response;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-
 import io.grpc.Status;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryPool;
@@ -12,7 +11,7 @@ import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.RangeStream;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.EtcdError;
@@ -20,7 +19,6 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeScan;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -50,7 +48,7 @@ public final class ResponseStreamer {
 
     private static final Duration LIST_TIMEOUT = Duration.ofSeconds(30);
 
-    private final StateMachine state;
+    private final StateReader state;
     private final Responses responses;
     private final RangeBuffers buffers;
     private final MemoryPool lists;
@@ -61,7 +59,7 @@ public final class ResponseStreamer {
      * @param share the responses share of the memory budget
      */
     public ResponseStreamer(
-            StateMachine state, Responses responses, MemoryPool share, LongSupplier nanoClock) {
+            StateReader state, Responses responses, MemoryPool share, LongSupplier nanoClock) {
         this.state = state;
         this.responses = responses;
         this.buffers = new RangeBuffers(share, nanoClock);
@@ -148,7 +146,7 @@ public final class ResponseStreamer {
         var fields = LeaseLeasesResponse.newBuilder().setHeader(responses.header(revision)).build();
         return inMemory(
                 revision,
-                state.leaseCount() * BYTES_PER_LISTED_LEASE,
+                state.leases().count() * BYTES_PER_LISTED_LEASE,
                 () -> fields.toByteString().concat(encodeLeases(ids.get())));
     }
 
@@ -200,7 +198,7 @@ public final class ResponseStreamer {
             long pinnedRevision,
             BooleanSupplier isCanceled,
             Function<ResponseEncoder, Encoding> encode) {
-        PinnedReader reader = state.openReader(pinnedRevision, isCanceled);
+        PinnedReader reader = state.kv().openReader(pinnedRevision, isCanceled);
         try {
             Encoding encoding = encode.apply(new ResponseEncoder(reader, buffers, new FairYield()));
             return new StreamedResponse(headerRevision, encoding, buffers, reader::close);

@@ -1,7 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
 import com.google.protobuf.MessageLite;
-
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.AuthDisableRequest;
@@ -43,7 +42,6 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuditContext;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
@@ -55,10 +53,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.model.Permission;
-
 import java.lang.System.Logger.Level;
-import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -198,7 +193,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 observer,
                 () -> {
                     var userRoles =
-                            (Result.Names) propose(new AuthCommand.UserGet(request.getName()));
+                            (Result.Names) propose(new AuthCommand.UserGet(request));
                     return stream(
                             userRoles,
                             header ->
@@ -232,7 +227,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.UserDelete(request.getName()),
+                new AuthCommand.UserDelete(request),
                 header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
     }
 
@@ -261,7 +256,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.UserGrantRole(request.getUser(), request.getRole()),
+                new AuthCommand.UserGrantRole(request),
                 header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
     }
 
@@ -271,7 +266,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             StreamObserver<AuthUserRevokeRoleResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.UserRevokeRole(request.getName(), request.getRole()),
+                new AuthCommand.UserRevokeRole(request),
                 header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
     }
 
@@ -279,7 +274,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleAdd(request.getName()),
+                new AuthCommand.RoleAdd(request),
                 header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
     }
 
@@ -291,7 +286,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 () -> {
                     var rolePermissions =
                             (Result.Permissions)
-                                    propose(new AuthCommand.RoleGet(request.getRole()));
+                                    propose(new AuthCommand.RoleGet(request));
                     return stream(rolePermissions);
                 });
     }
@@ -319,7 +314,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleDelete(request.getRole()),
+                new AuthCommand.RoleDelete(request),
                 header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
     }
 
@@ -328,17 +323,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void roleGrantPermission(
             AuthRoleGrantPermissionRequest request,
             StreamObserver<AuthRoleGrantPermissionResponse> observer) {
-        Optional<Permission> permission =
-                request.hasPerm()
-                        ? Optional.of(
-                                new Permission(
-                                        request.getPerm().getPermTypeValue(),
-                                        ZeroCopyBytes.of(request.getPerm().getKey()),
-                                        ZeroCopyBytes.of(request.getPerm().getRangeEnd())))
-                        : Optional.empty();
+        
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleGrantPermission(request.getName(), permission),
+                new AuthCommand.RoleGrantPermission(request),
                 header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
     }
 
@@ -349,20 +337,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             StreamObserver<AuthRoleRevokePermissionResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleRevokePermission(
-                        request.getRole(),
-                        ZeroCopyBytes.of(request.getKey()),
-                        ZeroCopyBytes.of(request.getRangeEnd())),
+                new AuthCommand.RoleRevokePermission(request),
                 header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
     }
 
-    private static io.quorate.api.proto.auth.Permission toProto(Permission permission) {
-        return io.quorate.api.proto.auth.Permission.newBuilder()
-                .setPermTypeValue(permission.type())
-                .setKey(ZeroCopyBytes.of(permission.key()))
-                .setRangeEnd(ZeroCopyBytes.of(permission.rangeEnd()))
-                .build();
-    }
 
     private <RespT> void proposeUpdate(
             StreamObserver<RespT> observer,
@@ -405,7 +383,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                     var response =
                             AuthRoleGetResponse.newBuilder()
                                     .setHeader(responses.header(result.revision()));
-                    result.permissions().forEach(each -> response.addPerm(toProto(each)));
+                    result.permissions().forEach(each -> response.addPerm(each.toMessage()));
                     return response.build().toByteString();
                 });
     }

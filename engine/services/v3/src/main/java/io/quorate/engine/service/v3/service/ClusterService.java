@@ -23,7 +23,6 @@ import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
-
 import java.time.InstantSource;
 import java.util.List;
 
@@ -149,7 +148,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     private List<Member> members() {
-        return node.state().members().stream().map(ClusterService::toProto).toList();
+        return node.state().membership().members().stream().map(ClusterService::toProto).toList();
     }
 
     /** Validates peer URLs and sorts them, as etcd does. */

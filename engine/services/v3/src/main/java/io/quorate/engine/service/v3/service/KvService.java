@@ -19,12 +19,12 @@ import io.quorate.api.proto.TxnResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.service.v3.convert.Requests;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.tracing.CallTrace;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.RangeStream;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
@@ -33,7 +33,6 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.RevisionPins;
-
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -41,7 +40,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The KV service. Validates each request, converts it to a command or a query, and converts the
+ * The KV service. Validates each request, proposes it or reads the state, and converts the
  * result to a response. The semantics are defined entirely by the state machine.
  */
 public final class KvService extends KVGrpc.KVImplBase {
@@ -77,10 +76,11 @@ public final class KvService extends KVGrpc.KVImplBase {
         UnaryCalls.respondOrStream(
                 observer,
                 () -> {
-                    RangeQuery query = Requests.range(request);
+                    var query = new RangeQuery(request);
+ EnumValidator.check(query);
                     RequestValidator.check(query);
                     BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
-                    return StateMachine.retryIfPinLost(
+                    return KvReader.retryIfPinLost(
                             () ->
                                     readMetrics.timeRange(() ->
                                             range(query, request.getSerializable(), isCancelled)),
@@ -93,7 +93,7 @@ public final class KvService extends KVGrpc.KVImplBase {
 
     private RangeResult range(RangeQuery query, boolean serializable, BooleanSupplier isCancelled) {
         awaitReadable(serializable);
-        Supplier<RangeResult> lookup = () -> node.state().range(query, INLINE_BYTES, isCancelled);
+        Supplier<RangeResult> lookup = () -> node.state().kv().range(query, INLINE_BYTES, isCancelled);
         return authorizedRead(
                 caller -> authenticator.authState().requireRead(caller, query),
                 () -> readMetrics.timeLookup(() -> scans.read(query, isCancelled, lookup)));
@@ -107,13 +107,14 @@ public final class KvService extends KVGrpc.KVImplBase {
         stream.setOnCancelHandler(() -> {});
         stream.setOnReadyHandler(sender);
         try {
-            RangeQuery query = Requests.range(request);
+            var query = new RangeQuery(request);
+ EnumValidator.check(query);
             RequestValidator.checkRangeStream(query);
             awaitReadable(request.getSerializable());
             Caller caller = authenticator.currentCaller();
             authenticator.authState().requireRead(caller, query);
             sender.begin(
-                    node.state().rangeStream(query, settings.maxRequestBytes()),
+                    new RangeStream(node.state().kv(), query, settings.maxRequestBytes()),
                     () -> authenticator.authState().requireCurrentRevision(caller));
         } catch (RuntimeException failure) {
             observer.onError(GrpcStatuses.status(failure).asRuntimeException());
@@ -125,9 +126,9 @@ public final class KvService extends KVGrpc.KVImplBase {
         UnaryCalls.respondOrStream(
                 observer,
                 () -> {
-                    Command.Put put = Requests.put(request);
+                    var put = new Command.Put(request);
                     RequestValidator.check(put);
-                    if (!put.prevKv()) return responses.put((Result.Put) propose(put, observer));
+                    if (!put.request().getPrevKv()) return responses.put((Result.Put) propose(put, observer));
                     return proposeAndRead(
                             put, observer, result -> responses.put((Result.Put) result));
                 });
@@ -139,7 +140,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         UnaryCalls.respondOrStream(
                 observer,
                 () -> {
-                    Command.DeleteRange delete = Requests.deleteRange(request);
+                    var delete = new Command.DeleteRange(request);
                     RequestValidator.check(delete);
                     return proposeAndRead(
                             delete,
@@ -159,20 +160,21 @@ public final class KvService extends KVGrpc.KVImplBase {
                 observer,
                 () -> {
                     authenticator.requireRootToPropose();
-                    return responses.compact(compact(Requests.compact(request)));
+                    return responses.compact(compact(new Command.Compact(request)));
                 });
     }
 
     /** Executes a transaction. A read-only transaction bypasses the Raft log. */
     private Object respondToTxn(TxnRequest request, StreamObserver<?> observer) {
-        Command.Txn txn = Requests.txn(request);
+        var txn = new Command.Txn(request);
+ EnumValidator.check(txn);
         RequestValidator.check(txn, settings.maxTxnOps());
         if (!RequestValidator.isReadOnly(txn)) {
             return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));
         }
-        awaitReadable(Requests.isSerializable(request));
+        awaitReadable(RequestValidator.isSerializable(txn));
         BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
-        return StateMachine.retryIfPinLost(
+        return KvReader.retryIfPinLost(
                 () -> readOnlyTxn(txn, isCancelled),
                 result ->
                         result.deferredRevision() == DeferredRange.NONE
@@ -181,7 +183,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn, BooleanSupplier isCancelled) {
-        Supplier<Result.Txn> read = () -> node.state().txn(txn, INLINE_BYTES, isCancelled);
+        Supplier<Result.Txn> read = () -> node.state().kv().txn(txn, INLINE_BYTES, isCancelled);
         return authorizedRead(
                 caller -> node.state().requirePermission(caller, txn),
                 () -> readMetrics.timeReadOnlyTxn(() -> scans.read(txn, isCancelled, read)));
@@ -194,7 +196,7 @@ public final class KvService extends KVGrpc.KVImplBase {
      */
     private Object proposeAndRead(
             Command command, StreamObserver<?> observer, Function<Result, Object> toMessage) {
-        RevisionPins.Pin pin = node.state().pinReadableRevisions();
+        RevisionPins.Pin pin = node.state().kv().pinReadableRevisions();
         try (pin) {
             Result result = propose(command, observer);
             return result.deferredRevision() == DeferredRange.NONE
@@ -206,8 +208,8 @@ public final class KvService extends KVGrpc.KVImplBase {
     private Result.Compact compact(Command.Compact compact) {
         Result.Compact result =
                 (Result.Compact) CallTrace.propose(node, compact, authenticator.currentCaller());
-        if (compact.physical()) {
-            node.state().whenCompacted(compact.revision()).join();
+        if (compact.request().getPhysical()) {
+            node.state().kv().whenCompacted(compact.request().getRevision()).join();
         }
         return result;
     }

@@ -17,18 +17,17 @@ import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.tracing.CallTrace;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DeferredRange;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.RangeScan;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -87,7 +86,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         UnaryCalls.respond(
                 observer,
                 () -> {
-                    Command revoke = new Command.LeaseRevoke(request.getID());
+                    Command revoke = new Command.LeaseRevoke(request);
                     Result result = CallTrace.propose(node, revoke, requireUserToPropose());
                     return LeaseRevokeResponse.newBuilder()
                             .setHeader(responses.header(result.revision()))
@@ -117,10 +116,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         if (request.getKeys()) {
             authenticator
                     .authState()
-                    .requireReadOnKeys(caller, node.state().leaseKeys(request.getID()));
+                    .requireReadOnKeys(caller, node.state().leases().keys(request.getID()));
         }
         Optional<LeaseTimeToLive> timeToLive = node.leaseTimeToLive(request.getID()).join();
-        List<byte[]> keys = node.state().leaseKeys(request.getID());
+        List<byte[]> keys = node.state().leases().keys(request.getID());
         if (isRevoked(request.getID())) timeToLive = Optional.empty();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder()
@@ -152,7 +151,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      */
     private Object streamKeys(
             LeaseTimeToLiveResponse fields, Caller caller, BooleanSupplier isCancelled) {
-        return StateMachine.retryIfPinLost(
+        return KvReader.retryIfPinLost(
                 () -> DeferredRange.leaseKeys(fields.getID(), node.state().revision()),
                 keys -> {
                     if (isRevoked(fields.getID())) {
@@ -169,7 +168,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     /** Checked after reading the keys, so that a lease never appears alive without them. */
     private boolean isRevoked(long leaseId) {
-        return node.state().lease(leaseId).isEmpty();
+        return node.state().leases().get(leaseId).isEmpty();
     }
 
     private void requireReadOnKeys(Caller caller, RangeScan keys) {
@@ -219,7 +218,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             return;
         }
         for (long id : leaseIds) {
-            auth.requireReadOnKeys(caller, node.state().leaseKeys(id));
+            auth.requireReadOnKeys(caller, node.state().leases().keys(id));
         }
         authenticator.authState().requireCurrentRevision(caller);
     }
@@ -230,7 +229,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             return;
         }
         Caller caller = requireUser();
-        authenticator.authState().requireWriteOnKeys(caller, node.state().leaseKeys(id));
+        authenticator.authState().requireWriteOnKeys(caller, node.state().leases().keys(id));
         authenticator.authState().requireCurrentRevision(caller);
     }
 

@@ -40,7 +40,6 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.KvHash;
-
 import java.lang.System.Logger.Level;
 import java.util.List;
 
@@ -229,8 +228,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             case CANCEL -> {
                 CallTrace.awaitReadBarrier(node);
                 String currentVersion =
-                        DowngradeValidator.majorMinor(node.state().clusterVersion());
-                if (node.state().downgrade().enabled()) {
+                        DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
+                if (node.state().membership().downgrade().enabled()) {
                     propose(new Command.Downgrade(DowngradeInfo.NONE));
                 } else {
                     LOG.log(
@@ -245,10 +244,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private String validateDowngrade(DowngradeValidator.Version target) {
-        String currentVersion = DowngradeValidator.majorMinor(node.state().clusterVersion());
+        String currentVersion = DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
         CallTrace.awaitReadBarrier(node);
         DowngradeValidator.validateTarget(
-                target, node.state().clusterVersion(), node.state().downgrade());
+                target, node.state().membership().clusterVersion(), node.state().membership().downgrade());
         return currentVersion;
     }
 
@@ -312,7 +311,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private io.quorate.api.proto.DowngradeInfo downgradeInfoProto() {
-        DowngradeInfo info = node.state().downgrade();
+        DowngradeInfo info = node.state().membership().downgrade();
         return io.quorate.api.proto.DowngradeInfo.newBuilder()
                 .setEnabled(info.enabled())
                 .setTargetVersion(info.targetVersion())

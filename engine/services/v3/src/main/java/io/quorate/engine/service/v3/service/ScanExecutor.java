@@ -1,9 +1,10 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.RangeQuery;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -57,8 +58,8 @@ final class ScanExecutor {
                 || txn.failure().stream().anyMatch(ScanExecutor::mayScan);
     }
 
-    private static boolean mayScan(Command.Compare compare) {
-        return compare.rangeEnd().length > 0 || compare.target() == Command.Target.VALUE;
+    private static boolean mayScan(Compare compare) {
+        return !compare.getRangeEnd().isEmpty() || compare.getTarget() == CompareTarget.VALUE;
     }
 
     /** Each range at a past revision counts the keys that have changed since. */

@@ -12,10 +12,9 @@ import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.ReadView;
-
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
@@ -57,7 +56,7 @@ final class SnapshotSender extends OutputStream {
         }
     }
 
-    private final StateMachine stateMachine;
+    private final StateReader stateMachine;
     private final ServerCallStreamObserver<SnapshotResponse> observer;
     private final Histogram durationHistogram;
     private final Limits limits;
@@ -72,7 +71,7 @@ final class SnapshotSender extends OutputStream {
     private int blobLength;
 
     private SnapshotSender(
-            StateMachine stateMachine,
+            StateReader stateMachine,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram,
             Limits limits) {
@@ -88,7 +87,7 @@ final class SnapshotSender extends OutputStream {
      * @param durationHistogram records the duration of completed transfers
      */
     static void start(
-            StateMachine stateMachine,
+            StateReader stateMachine,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram,
             Limits limits) {
@@ -152,7 +151,7 @@ final class SnapshotSender extends OutputStream {
     private void send() throws IOException {
         blob = new byte[BLOB_BYTES];
         long start = System.nanoTime();
-        try (ReadView view = stateMachine.view()) {
+        try (ReadView view = stateMachine.storage().view()) {
             SnapshotExporter snapshot = new SnapshotExporter(view);
             storageVersion = snapshot.storageVersion().orElse("");
             BoltWriter writer = BoltWriter.plan(snapshot);

@@ -7,7 +7,6 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.TxnScanEstimate;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -54,7 +53,7 @@ final class TxnThrottle {
      */
     <T> T propose(
             Command.Txn txn, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
-        TxnScanEstimate estimate = node.state().estimateScan(txn, SMALL_BYTES);
+        TxnScanEstimate estimate = node.state().kv().estimateScan(txn, SMALL_BYTES);
         long bytes = estimate.bytes() + estimate.growthBytes();
         if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
         requirePermission(caller, txn);
@@ -73,8 +72,8 @@ final class TxnThrottle {
     /** Like a transaction, a put that keeps its value costs more than the size of its request. */
     <T> T propose(
             Command.Put put, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
-        if (!put.ignoreValue()) return proposal.get();
-        var txn = new Command.Txn(List.of(), List.of(new Command.PutOp(put)), List.of());
+        if (!put.request().getIgnoreValue()) return proposal.get();
+        var txn = new Command.Txn(List.of(), List.of(put), List.of());
         return propose(txn, caller, isCancelled, proposal);
     }
 
@@ -93,9 +92,9 @@ final class TxnThrottle {
     private void checkLimit(Command.Txn txn, BooleanSupplier isCancelled) {
         // Also waits for an earlier transaction that has timed out, and so released its permits.
         CallTrace.awaitReadBarrier(node);
-        long limit = node.state().sizeInUse() + MAX_EXTRA_BYTES;
+        long limit = node.state().storage().sizeInUse() + MAX_EXTRA_BYTES;
         TxnScanEstimate estimate =
-                scans.await(isCancelled, () -> node.state().estimateScan(txn, limit));
+                scans.await(isCancelled, () -> node.state().kv().estimateScan(txn, limit));
         if (estimate.bytes() > limit && estimate.scans() > 1) {
             throw EtcdError.TXN_SCANS_TOO_MUCH.exception();
         }

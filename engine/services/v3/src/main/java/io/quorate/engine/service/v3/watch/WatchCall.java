@@ -1,7 +1,6 @@
 package io.quorate.engine.service.v3.watch;
 
 import com.google.protobuf.UnknownFieldSet;
-
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -14,25 +13,23 @@ import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuditContext;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
-
-import org.jspecify.annotations.Nullable;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ScheduledFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves one Watch RPC: handles its requests and sends the messages of a {@link WatchStream}.

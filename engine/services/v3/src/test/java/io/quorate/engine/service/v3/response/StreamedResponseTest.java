@@ -5,13 +5,11 @@ import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
-
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-
 import io.grpc.Status;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
@@ -24,19 +22,18 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
-import io.quorate.engine.service.v3.convert.Requests;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
+import io.quorate.engine.state.model.RangeQuery;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests responses that are too large to be built in memory. */
 class StreamedResponseTest {
@@ -44,7 +41,7 @@ class StreamedResponseTest {
     private static final long LEASE = 7;
 
     private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
-    private final StateMachine state = server.node.state();
+    private final StateReader state = server.node.state();
     private final Responses responses = new Responses(server.node);
     private final ResponseStreamer streamer =
             new ResponseStreamer(
@@ -64,7 +61,7 @@ class StreamedResponseTest {
     void checkThatNothingIsRetained() {
         try (server) {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-            while (state.pins().count() > 0 || server.node.memory().responses().usedBytes() > 0) {
+            while (state.kv().pins().count() > 0 || server.node.memory().responses().usedBytes() > 0) {
                 assertTrue(System.nanoTime() < deadline, "a pin or a buffer was not released");
                 Thread.onSpinWait();
             }
@@ -86,7 +83,7 @@ class StreamedResponseTest {
                                 .setKeysOnly(keysOnly)
                                 .setLimit(15)
                                 .build();
-                RangeResponse expected = responses.range(state.range(Requests.range(request)));
+                RangeResponse expected = responses.range(state.kv().range(new RangeQuery(request)));
                 assertEquals(expected, server.kv.range(request));
             }
         }
@@ -102,8 +99,8 @@ class StreamedResponseTest {
         nested.addSuccessBuilder().setRequestDeleteRange(deleteWithPrevKv("1", "2"));
         nested.addSuccessBuilder().setRequestRange(get("missing"));
         txn.addSuccessBuilder().setRequestRange(getAll().toBuilder().setLimit(3));
-        Result result = server.node.propose(Requests.txn(txn.build()), Caller.ANONYMOUS).join();
-        byte[] expected = responses.txn((Result.Txn) state.load(result)).toByteArray();
+        Result result = server.node.propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
+        byte[] expected = responses.txn((Result.Txn) state.kv().load(result)).toByteArray();
         server.kv.put(put(key(0), "written later"));
 
         try (StreamedResponse response = streamer.applied(result, () -> false)) {
@@ -145,10 +142,10 @@ class StreamedResponseTest {
 
     @Test
     void readFailsOnceThePinIsRevoked() {
-        var result = state.range(Requests.range(getAll()), 1, () -> false);
+        var result = state.kv().range(new RangeQuery(getAll()), 1, () -> false);
         try (StreamedResponse response = streamer.range(result, () -> false)) {
             assertEquals(100, response.read(new byte[100], 0, 100));
-            state.pins().revokeAll();
+            state.kv().pins().revokeAll();
             assertRejected(
                     Status.Code.UNAVAILABLE,
                     "etcdserver: request timed out",

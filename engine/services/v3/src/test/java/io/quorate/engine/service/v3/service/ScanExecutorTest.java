@@ -1,7 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
 import static io.quorate.engine.service.v3.TestRequests.bytes;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,10 +10,10 @@ import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
-import io.quorate.engine.service.v3.convert.Requests;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-
+import io.quorate.engine.state.model.RangeQuery;
 import org.junit.jupiter.api.Test;
 
 final class ScanExecutorTest {
@@ -47,17 +46,17 @@ final class ScanExecutorTest {
         EtcdException failure =
                 assertThrows(
                         EtcdException.class,
-                        () -> scans.read(Requests.range(FILTERED), () -> true, () -> "read"));
+                        () -> scans.read(new RangeQuery(FILTERED), () -> true, () -> "read"));
         assertEquals(EtcdError.CANCELED, failure.error());
     }
 
     private boolean runsInline(RangeRequest request) {
-        return scans.read(Requests.range(request), () -> false, Thread::currentThread)
+        return scans.read(new RangeQuery(request), () -> false, Thread::currentThread)
                 .equals(Thread.currentThread());
     }
 
     private boolean runsInline(TxnRequest.Builder request) {
-        return scans.read(Requests.txn(request.build()), () -> false, Thread::currentThread)
+        return scans.read(new Command.Txn(request.build()), () -> false, Thread::currentThread)
                 .equals(Thread.currentThread());
     }
 

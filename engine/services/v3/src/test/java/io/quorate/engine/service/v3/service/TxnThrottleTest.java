@@ -6,7 +6,6 @@ import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.put;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -16,19 +15,16 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
-import io.quorate.engine.service.v3.convert.Requests;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-
 import java.time.Duration;
 import java.util.Collections;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** A transaction is pending while its proposal runs, so the tests nest their proposals. */
 final class TxnThrottleTest {
@@ -78,12 +74,12 @@ final class TxnThrottleTest {
     void emptyRangesAreThrottledBecauseOtherWritesMayFillThem() {
         Compare.Builder empty = Compare.newBuilder().setKey(bytes("x")).setRangeEnd(bytes("y"));
         assertOverloaded(() -> propose(100, () -> propose(comparing(1, empty))));
-        Command.Txn someRanges = Requests.txn(comparing(128, empty));
+        Command.Txn someRanges = new Command.Txn(comparing(128, empty));
         assertEquals(
                 "done",
                 throttle.propose(
                         someRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
-        Command.Txn manyRanges = Requests.txn(comparing(256, empty));
+        Command.Txn manyRanges = new Command.Txn(comparing(256, empty));
         assertOverloaded(() ->
                 throttle.propose(
                         manyRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
@@ -109,7 +105,7 @@ final class TxnThrottleTest {
     }
 
     private String propose(PutRequest put) {
-        return throttle.propose(Requests.put(put), Caller.ANONYMOUS, () -> false, () -> "done");
+        return throttle.propose(new Command.Put(put), Caller.ANONYMOUS, () -> false, () -> "done");
     }
 
     private static TxnRequest comparing(int count, Compare.Builder compare) {
@@ -143,7 +139,7 @@ final class TxnThrottleTest {
     }
 
     private String propose(TxnRequest txn) {
-        return throttle.propose(Requests.txn(txn), Caller.ANONYMOUS, () -> false, () -> "done");
+        return throttle.propose(new Command.Txn(txn), Caller.ANONYMOUS, () -> false, () -> "done");
     }
 
     @Test
@@ -166,7 +162,7 @@ final class TxnThrottleTest {
                         .setKey(bytes("k"))
                         .setTarget(Compare.CompareTarget.VALUE)
                         .build();
-        return Requests.txn(
+        return new Command.Txn(
                 TxnRequest.newBuilder()
                         .addAllCompare(Collections.nCopies(mebibytes, compare))
                         .build());
