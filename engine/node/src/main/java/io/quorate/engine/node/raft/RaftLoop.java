@@ -543,11 +543,12 @@ public final class RaftLoop implements EventLoop {
 
     /** Passes the waiting proposals, local and forwarded, to Raft if they are due. */
     private void startRound() {
-        // Forwarding to a remote leader needs no local disk space. Local proposals do not wait for
-        // the log if forwarded ones cause a write anyway, because those could keep it busy forever.
+        // Local proposals must not wait for a log that others could keep busy forever: on a
+        // follower the leader's appends, and on the leader the proposals that are forwarded.
         boolean waitsForLog =
-                writes.hasPendingEntries()
-                        && (writes.isDiskFull() ? view.isLeader : !pacer.hasForwarded());
+                view.isLeader
+                        && writes.hasPendingEntries()
+                        && (writes.isDiskFull() || !pacer.hasForwarded());
         boolean hasLocal =
                 !waitingProposals.isEmpty() && !waitsForLog && !proposalsPaused && canReachLeader();
         if (!hasLocal && !pacer.hasForwarded()) return;

@@ -152,6 +152,23 @@ class StallTest {
         }
     }
 
+    /** The leader's appends keep the slow log busy, which must not hold back other work. */
+    @ParameterizedTest
+    @CsvSource({"3, 200", "5, 500"})
+    void followerWithASlowDiskForwardsWritesUnderContinuousLoad(int members, long syncMillis) {
+        for (seed = 1; seed <= SEEDS; seed++) {
+            start(members);
+            Machine slow = followers.getFirst();
+            slow.disk().slowDown(syncMillis * MILLI, FOREVER);
+            write(leader, 1_000);
+            write(slow, 1);
+            CompletableFuture<?> forwarded = writes.getLast();
+            write(leader, 6 * syncMillis);
+            assertTrue(forwarded.isDone(), "seed " + seed);
+            awaitWrites();
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"1500, 3000", "4000, 8000", "20000, 24000"})
     void longApplyOnAllMembersCausesNoElection(long followerMillis, long leaderMillis) {
