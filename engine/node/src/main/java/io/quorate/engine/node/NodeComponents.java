@@ -34,8 +34,6 @@ import io.quorate.engine.node.maintenance.V2StoreChecker;
 import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ClusterVersionMonitor;
-import io.quorate.engine.node.membership.ExistingCluster;
-import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.membership.LearnerPromoter;
 import io.quorate.engine.node.membership.MemberPublisher;
@@ -83,8 +81,9 @@ import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.state.HeapGuard;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateReader;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -137,7 +136,7 @@ final class NodeComponents {
 
     final RaftLog log;
     final StateStore store;
-    final StateMachine state;
+    final StateReader state;
     final LogIdentity identity;
     final IdentityGate identityGate;
     final List<Member> initialPeers;
@@ -169,6 +168,7 @@ final class NodeComponents {
     /** A separate connection pool, so that slow requests cannot delay lease renewals. */
     final PeerHttpClient renewalClient;
 
+    private final StateWriter writer;
     private final NodeConfig config;
     private final RaftMemory memory;
     private final NodeRuntime runtime;
@@ -205,24 +205,15 @@ final class NodeComponents {
         this.metrics = new NodeMetrics(registry);
         this.log = log;
         this.store = new InstrumentedStateStore(store, metrics, nanoTime);
-        this.state =
-                StateMachine.open(
-                        this.store,
-                        StateOptions.DEFAULT.with(config.memory()),
-                        task -> runtime.workers().execute("watch-dispatch", task));
+        this.writer = StateWriter.open(this.store, StateOptions.DEFAULT.with(config.memory()), task -> runtime.workers().execute("watch-dispatch", task));
+ this.state = writer.reader();
 
         // Identity and initial state.
         var etcdApplySettings =
                 new EtcdApplySettings(config.minLeaseTtl(), config.get(MAX_LEARNERS));
-        boolean isFirstStart = FirstStartValidator.isFirstStart(log, state.applied());
+        
         var bootstrap = Bootstrap.of(config, cluster, log, state);
-        if (isFirstStart
-                && mayHaveEtcdPeers(cluster)
-                && !state.protocol().isEtcdCompatible()) {
-            state.initializeProtocol(etcdApplySettings);
-        } else {
-            state.setEtcdSettings(etcdApplySettings);
-        }
+        writer.setEtcdSettings(etcdApplySettings);
         this.identity = bootstrap.identity();
         this.identityGate = new IdentityGate(config, cluster, log, state, runtime);
         this.initialPeers = bootstrap.initialPeers();
@@ -244,7 +235,7 @@ final class NodeComponents {
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
-                        config.settings(), state::quotaBytes, state::hasCompactedHistory);
+                        config.settings(), state.storage()::quotaBytes, state.kv()::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
@@ -282,14 +273,14 @@ final class NodeComponents {
                                 .transportFactory()
                                 .flatMap(TransportFactory::sslSocketFactory));
         var hashClient =
-                new PeerHashClient(identity, identityGate::identity, state::members, peerClient);
+                new PeerHashClient(identity, identityGate::identity, state.membership()::members, peerClient);
         boolean standalone = cluster.transportFactory().isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
                         standalone ? PeerHashes.NONE : hashClient,
                         standalone ? V2StoreChecker.PeerV2Hashes.NONE : hashClient::fetchV2Hashes);
         if (CorruptCheck.of(config.settings()).compactionPeriod().isPositive()) {
-            state.requireCompactionHashes();
+            writer.requireCompactionHashes();
         }
         if (CorruptCheck.of(config.settings()).initial()) {
             corruptionChecker.initialCheck();
@@ -299,7 +290,7 @@ final class NodeComponents {
         this.publisher =
                 new MemberPublisher(
                         identity, config, timeout, this::publishAttributes, shutdown::isStopping);
-        var versionClient = new PeerVersionClient(memberId, state::members, peerClient);
+        var versionClient = new PeerVersionClient(memberId, state.membership()::members, peerClient);
         boolean requestsEtcdProtocol =
                 cluster
                         .transportFactory()
@@ -344,7 +335,7 @@ final class NodeComponents {
         // Raft, the peers, and the Raft and apply loops.
         var snapshots =
                 new OutgoingSnapshots(
-                        state::view,
+                        state.storage()::view,
                         new VersionedSnapshotFormat(
                                 cluster
                                         .transportFactory()
@@ -404,11 +395,6 @@ final class NodeComponents {
                         nanoTime);
     }
 
-    /** Returns whether a new member must start at protocol version 0 instead of 1. */
-    private static boolean mayHaveEtcdPeers(ClusterEnvironment settings) {
-        return settings.transportFactory().isPresent()
-                && settings.clusterToJoin().filter(ExistingCluster::legacyLog).isEmpty();
-    }
 
     /**
      * Publishes the member's attributes. This is also the first sync point for auth tokens, so a
@@ -435,11 +421,11 @@ final class NodeComponents {
     }
 
     private void checkStateMemory() {
-        if (stateMemory.update(applyBacklog() <= 0, state.hasCompactedHistory())) {
+        if (stateMemory.update(applyBacklog() <= 0, state.kv().hasCompactedHistory())) {
             var _ = proposer.raiseMemoryAlarm();
         }
         // The alarm cannot stop entries that members with more memory have already committed.
-        if (state.memoryBytes() > 2 * config.memory().stateBytes()) HeapGuard.check();
+        if (state.storage().memoryBytes() > 2 * config.memory().stateBytes()) HeapGuard.check();
     }
 
     private void retryCommit() {
@@ -450,6 +436,11 @@ final class NodeComponents {
     private long applyBacklog() {
         return raftLoop.view().commit() - applyLoop.applied().index();
     }
+
+    /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */
+    void closeState() {
+ writer.close();
+ }
 
     /** Starts automatic compaction and the periodic corruption checks. */
     PeriodicTasks startPeriodicTasks() {
@@ -471,7 +462,7 @@ final class NodeComponents {
         return new CorruptionChecker(
                 identity.memberId(),
                 new CorruptionChecker.Host(
-                        maintenance::hashKv, state::compactionHashes, readBarrier),
+                        maintenance::hashKv, state.kv()::compactionHashes, readBarrier),
                 peerHashes,
                 new V2StoreChecker(identity.memberId(), state.v2Store(), v2Hashes, readBarrier),
                 corruptMemberId ->
@@ -532,8 +523,7 @@ final class NodeComponents {
     private PeerManager createPeerManager(TransportFactory transportFactory) {
         return new PeerManager(
                 identity,
-                config.peerUrls(),
-                state,
+                config.peerUrls(), state, writer::beginInstall,
                 inbox::postFromPeer,
                 shutdown::onRemoved,
                 shutdown::fail,
@@ -586,13 +576,12 @@ final class NodeComponents {
                 new ApplyObserver(
                         metrics,
                         identity,
-                        state.clusterVersion().orElse(""),
+                        state.membership().clusterVersion().orElse(""),
                         publisher.versionKnown(),
                         versionMonitor::updateIfNeeded,
                         config.get(WARNING_APPLY_DURATION),
                         runtime.wallClock());
-        return new ApplyLoop(
-                state,
+        return new ApplyLoop(writer,
                 pendingProposals,
                 checkpointer,
                 observer,
@@ -600,8 +589,7 @@ final class NodeComponents {
                 quota,
                 proposer::raiseQuotaAlarm,
                 this::checkStateMemory,
-                new CompactionScheduler(
-                        state,
+                new CompactionScheduler(writer,
                         CompactionThrottle.of(config.settings()),
                         quota,
                         stateMemory,
@@ -725,8 +713,8 @@ final class NodeComponents {
 
         @Override
         public void onMembershipChanged() {
-            peers.ifPresent(present -> present.updatePeers(state.members()));
-            if (state.isRemovedMember(identity.memberId())) {
+            peers.ifPresent(present -> present.updatePeers(state.membership().members()));
+            if (state.membership().isRemoved(identity.memberId())) {
                 shutdown.onRemoved();
             }
         }
@@ -747,11 +735,11 @@ final class NodeComponents {
             NodeConfig config,
             RaftLog log,
             StateStore store,
-            StateMachine state,
+            StateReader state,
             MetricRegistry registry) {
         MemoryBudget memory = config.memory();
         LongSupplier stateBytes =
-                () -> state.memoryBytes() + (config.stateInHeap() ? store.sizeOnDisk() : 0);
+                () -> state.storage().memoryBytes() + (config.stateInHeap() ? store.sizeOnDisk() : 0);
         LongSupplier storageBytes =
                 () -> log.memoryBytes() + (config.stateInHeap() ? 0 : store.memoryBytes());
         MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);

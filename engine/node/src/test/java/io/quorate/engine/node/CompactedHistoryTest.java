@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Alarm;
@@ -46,7 +46,7 @@ class CompactedHistoryTest {
     private final SimulatedStore store = new SimulatedStore();
     private final AtomicLong peakStoreBytes = new AtomicLong();
     private TestMember member;
-    private StateMachine state;
+    private StateReader state;
 
     @AfterEach
     void stop() {
@@ -56,7 +56,7 @@ class CompactedHistoryTest {
     @Test
     void readerLosesItsRevisionOnlyWhenTheQuotaIsExceeded() {
         start(QUOTA, TestMember.CONFIG);
-        Pin pin = state.pins().pin(state.revision());
+        Pin pin = state.kv().pins().pin(state.revision());
 
         for (int i = 0; i < 100; i++) {
             compact(await(member.put("k", VALUE)).revision());
@@ -115,7 +115,7 @@ class CompactedHistoryTest {
     void compactedKeysRaiseNoMemoryAlarm() {
         MemoryBudget memory = MemoryBudget.ofHeap(16 << 20);
         start(-1, TestMember.CONFIG.with(memory));
-        Pin pin = state.pins().pin(state.revision());
+        Pin pin = state.kv().pins().pin(state.revision());
         String suffix = "k".repeat((int) (memory.stateBytes() / 100));
         int written = 0;
 
@@ -125,11 +125,11 @@ class CompactedHistoryTest {
             if (put.handle((result, thrown) -> thrown != null).join()) {
                 assertEquals(EtcdError.OVERLOADED, errorOf(put));
                 member.advanceClock(Duration.ofSeconds(10));
-                TestCluster.until(() -> state.memoryBytes() <= memory.stateBytes());
+                TestCluster.until(() -> state.storage().memoryBytes() <= memory.stateBytes());
                 continue;
             }
             written++;
-            var delete = new Command.DeleteRange(key, new byte[0], false);
+            var delete = new Command.DeleteRange(key, new byte[0]);
             compact(await(member.node.propose(delete)).revision());
         }
 
@@ -142,7 +142,7 @@ class CompactedHistoryTest {
         MemoryBudget memory = MemoryBudget.ofHeap(16 << 20);
         start(-1, TestMember.CONFIG.with(memory));
         String suffix = "k".repeat((int) (memory.stateBytes() / 100));
-        for (int i = 0; state.memoryBytes() < memory.stateBytes() / 100 * 95; i++) {
+        for (int i = 0; state.storage().memoryBytes() < memory.stateBytes() / 100 * 95; i++) {
             await(member.put(i + suffix, ""));
         }
         List<Command> commands = new ArrayList<>();

@@ -107,7 +107,7 @@ class CompactionPauseTest {
     private CompletableFuture<Result> compactWhileWriting() throws InterruptedException {
         CompletableFuture<Result> compaction;
         Pause blocked;
-        try (Pin _ = member.node.state().pins().pin(1)) {
+        try (Pin _ = member.node.state().kv().pins().pin(1)) {
             compaction = writeVersionsAndCompact();
             blocked = pauses.take();
             await(member.put("other", "v"));

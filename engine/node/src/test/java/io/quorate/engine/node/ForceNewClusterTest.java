@@ -45,7 +45,7 @@ final class ForceNewClusterTest {
             assertEquals(clusterId, forcedReplica.node.clusterId());
             assertEquals(
                     List.of(id),
-                    forcedReplica.node.state().members().stream().map(Member::id).toList());
+                    forcedReplica.node.state().membership().members().stream().map(Member::id).toList());
             await(forcedReplica.put("key", "other"));
             forcedReplica.close();
 
@@ -106,7 +106,7 @@ final class ForceNewClusterTest {
             await(forcedReplica.node.ready());
             assertEquals("value", forcedReplica.get("key"));
             assertEquals("value", forcedReplica.get("late"));
-            assertEquals(1, forcedReplica.node.state().members().size());
+            assertEquals(1, forcedReplica.node.state().membership().members().size());
         }
     }
 }

@@ -295,7 +295,7 @@ class FullDiskIT {
     /** Proposes an entry that adds no data, so it is admitted on a full disk. */
     private static CompletableFuture<Result> proposeEmptyDelete(Replica replica) {
         byte[] key = TestMember.bytes("nothing");
-        return replica.node.propose(new Command.DeleteRange(key, new byte[0], false));
+        return replica.node.propose(new Command.DeleteRange(key, new byte[0]));
     }
 
     private static void disarmAlarms(Replica replica) {

@@ -9,7 +9,7 @@ import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.node.apply.LogReplayer;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ExistingCluster;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
@@ -48,7 +48,7 @@ final class LaggingStateTest {
             Member addedMember = leader.addMember("http://member:300", true);
             await(leader.put("key", "after"));
             var existingCluster =
-                    new ExistingCluster(leader.node.clusterId(), leader.node.state().members());
+                    new ExistingCluster(leader.node.clusterId(), leader.node.state().membership().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(
@@ -122,7 +122,7 @@ final class LaggingStateTest {
                         cluster.startForced("a", logCopy, stateStoreAt(logCopy, index))) {
                     await(forcedReplica.node.ready());
                     assertEquals("value", forcedReplica.get("key"), "index " + index);
-                    assertEquals(1, forcedReplica.node.state().members().size(), "index " + index);
+                    assertEquals(1, forcedReplica.node.state().membership().members().size(), "index " + index);
                 }
             }
         }
@@ -155,7 +155,7 @@ final class LaggingStateTest {
     /** Returns a state store that has applied the log up to and including an index. */
     private static SimulatedStore stateStoreAt(SimulatedLog log, long index) {
         var store = new SimulatedStore();
-        try (StateMachine state = StateMachine.open(store)) {
+        try (StateWriter state = StateWriter.open(store)) {
             LogReplayer.replay(log, index, state, command -> true);
         }
         return store;

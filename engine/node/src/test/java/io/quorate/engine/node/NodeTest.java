@@ -122,8 +122,8 @@ class NodeTest {
         }
         long revision = await(member.put("k", "last")).revision();
         await(member.node.propose(new Command.Compact(revision, true)));
-        assertTrue(member.node.state().whenCompacted(revision).isDone());
-        assertEquals(revision, member.node.state().compactRevision());
+        assertTrue(member.node.state().kv().whenCompacted(revision).isDone());
+        assertEquals(revision, member.node.state().kv().compactRevision());
         assertEquals("last", text(member.get("k").value()));
     }
 
@@ -355,8 +355,8 @@ class NodeTest {
                         new Command.Txn(
                                 List.of(),
                                 List.of(
-                                        new Command.PutOp(TestMember.putCommand("a", "")),
-                                        new Command.PutOp(TestMember.putCommand("b", ""))),
+                                        TestMember.putCommand("a", ""),
+                                        TestMember.putCommand("b", "")),
                                 List.of())));
         long index = member.node.appliedIndex();
         for (String line :

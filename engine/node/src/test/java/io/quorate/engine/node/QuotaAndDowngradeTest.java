@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
@@ -53,7 +56,7 @@ class QuotaAndDowngradeTest {
     void valueThatAPutKeepsCountsAgainstTheQuota() {
         await(member.put("k", "x".repeat((int) QUOTA * 3 / 5)));
         long revision = member.node.state().revision();
-        var keepValue = new Command.Put(TestMember.bytes("k"), new byte[0], 0, false, true, false);
+        var keepValue = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setIgnoreValue(true).build());
 
         assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(keepValue)));
         assertEquals(revision, member.node.state().revision());
@@ -81,7 +84,7 @@ class QuotaAndDowngradeTest {
                 "writes must be rejected until the alarm is disarmed");
         await(
                 member.node.propose(
-                        new Command.DeleteRange(TestMember.bytes("k"), new byte[0], false)));
+                        new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
         assertNull(member.get("k"));
         await(member.node.propose(new Command.ClearAlarm(localAlarm())));
         assertTrue(member.metricsText().contains(series + "0\n"));
@@ -127,8 +130,7 @@ class QuotaAndDowngradeTest {
 
         await(
                 member.node.propose(
-                        new Command.DeleteRange(
-                                TestMember.bytes("k"), TestMember.bytes("l"), false)));
+                        new Command.DeleteRange(TestMember.bytes("k"), TestMember.bytes("l"))));
         await(member.node.propose(new Command.Compact(member.node.state().revision(), false)));
         member.node.defragment();
         await(member.node.propose(new Command.ClearAlarm(localAlarm())));

@@ -7,6 +7,7 @@ import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -19,6 +20,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 
@@ -123,7 +125,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     public static Command.Put putCommand(String key, String value) {
-        return new Command.Put(bytes(key), bytes(value), 0, false, false, false);
+        return new Command.Put(bytes(key), bytes(value), 0);
     }
 
     /** Returns the key-value pair from a linearizable read, or null if the key does not exist. */
@@ -143,21 +145,9 @@ public final class TestMember implements AutoCloseable {
     }
 
     private RangeResult range(byte[] key, byte[] rangeEnd) {
-        return node.state()
+        return node.state().kv()
                 .range(
-                        new RangeQuery(
-                                key,
-                                rangeEnd,
-                                0,
-                                0,
-                                RangeQuery.Order.NONE,
-                                RangeQuery.SortTarget.KEY,
-                                false,
-                                false,
-                                0,
-                                0,
-                                0,
-                                0));
+                        new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build()));
     }
 
     String metricsText() {

@@ -40,7 +40,7 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
@@ -487,14 +487,14 @@ class AuthUnderLoadIT {
         awaitCondition(() -> {
             Set<String> states = ConcurrentHashMap.newKeySet();
             for (EtcdServer server : servers.values()) {
-                StateMachine state = server.node().state();
+                StateReader state = server.node().state();
                 states.add(
                         "applied %d, revision %d, hash %08x, keys %08x, auth %b %d %s"
                                 .formatted(
                                         state.applied().index(),
                                         state.revision(),
-                                        state.hash().hash(),
-                                        state.hashKv(0).hash(),
+                                        state.storage().hash().hash(),
+                                        state.kv().hashKv(0).hash(),
                                         state.auth().enabled(),
                                         state.auth().revision(),
                                         authRecords(state)));
@@ -503,10 +503,10 @@ class AuthUnderLoadIT {
         });
     }
 
-    private static String authRecords(StateMachine state) {
+    private static String authRecords(StateReader state) {
         StringBuilder records = new StringBuilder();
         HexFormat hex = HexFormat.of();
-        try (ReadView view = state.view()) {
+        try (ReadView view = state.storage().view()) {
             for (Keyspace keyspace :
                     List.of(Keyspaces.AUTH, Keyspaces.AUTH_USERS, Keyspaces.AUTH_ROLES)) {
                 try (Cursor cursor = view.cursor(keyspace, null, null, false)) {

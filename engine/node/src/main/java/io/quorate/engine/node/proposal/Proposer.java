@@ -20,7 +20,7 @@ import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.state.EtcdCompatibility;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -71,7 +71,7 @@ public final class Proposer {
     private static final long ANY_TERM = 0;
 
     private final long memberId;
-    private final StateMachine state;
+    private final StateReader state;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
     private final DiskSpaceMonitor diskMonitor;
@@ -103,7 +103,7 @@ public final class Proposer {
             long memberId,
             NodeConfig config,
             RaftMemory memory,
-            StateMachine state,
+            StateReader state,
             BackendQuota quota,
             StateMemoryLimit stateMemory,
             DiskSpaceMonitor diskMonitor,
@@ -191,7 +191,7 @@ public final class Proposer {
             return CompletableFuture.failedFuture(e);
         }
         if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
-                && !state.protocol().supportsExternalUsers()) {
+                && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }
         if (!diskMonitor.admits(command)
@@ -201,7 +201,7 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.NO_SPACE.exception());
         }
         // This can block on a snapshot installation, and a retry runs on the Raft loop.
-        long cost = state.quotaCost(command);
+        long cost = state.kv().quotaCost(command);
         return admitAndPost(
                 command, cost, caller, term, idempotent, timeline, /* caughtUp= */ false);
     }
@@ -218,7 +218,7 @@ public final class Proposer {
             boolean idempotent,
             @Nullable ProposalTimeline timeline,
             boolean caughtUp) {
-        boolean compacting = state.hasCompactedHistory();
+        boolean compacting = state.kv().hasCompactedHistory();
         boolean fitsQuota = quota.admits(quotaCost, 0);
         if (!fitsQuota || !stateMemory.admits(command)) {
             if (fitsQuota && compacting) {
@@ -278,7 +278,7 @@ public final class Proposer {
         if (!(command instanceof Command.RaiseAlarm(Alarm alarm))) return false;
         boolean isGenuine =
                 (alarm.type() == Alarm.NOSPACE || alarm.type() == Alarm.CORRUPT)
-                        && state.members().stream()
+                        && state.membership().members().stream()
                                 .anyMatch(member -> member.id() == alarm.memberId());
         return !isGenuine && state.alarms().size() >= MAX_ALARMS;
     }
@@ -351,7 +351,7 @@ public final class Proposer {
             return ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command));
         }
         byte[] data = CommandCodec.encode(id, command, caller);
-        return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.LEGACY) : data;
+        return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.NATIVE) : data;
     }
 
     private ProposalThrottle throttleFor(Command command) {

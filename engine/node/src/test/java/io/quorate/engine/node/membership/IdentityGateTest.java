@@ -19,7 +19,7 @@ import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.protocol.MessageFactory;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
@@ -227,8 +227,8 @@ final class IdentityGateTest {
         final long id;
         final MemoryIdentityStore store = new MemoryIdentityStore();
         final RaftLog log = TestCluster.openLog(new MemoryStorageProvider(), null);
-        final StateMachine state =
-                StateMachine.open(TestCluster.openState(new MemoryStorageProvider(), null));
+        final StateWriter state =
+                StateWriter.open(TestCluster.openState(new MemoryStorageProvider(), null));
         final ClusterEnvironment settings;
         IdentityGate gate;
 
@@ -273,7 +273,7 @@ final class IdentityGateTest {
             applyAddition(id);
             applyAddition(memberId);
             apply(new Command.MemberRemove(memberId));
-            assertTrue(state.isRemovedMember(memberId));
+            assertTrue(state.membership().isRemoved(memberId));
         }
 
         private void apply(Command command) {

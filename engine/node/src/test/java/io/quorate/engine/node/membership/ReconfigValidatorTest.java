@@ -14,7 +14,7 @@ import io.quorate.engine.raft.RaftStatus.ProgressStatus;
 import io.quorate.engine.raft.SoftState;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.HardState;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
@@ -41,8 +41,8 @@ final class ReconfigValidatorTest {
     private static final long LONG_AGO = NOW - Duration.ofSeconds(5).toNanos();
     private static final long JUST_NOW = LONG_AGO + 1;
 
-    private final StateMachine state =
-            StateMachine.open(
+    private final StateWriter state =
+            StateWriter.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
     private final Map<Long, Long> connectedSinceNanos = new HashMap<>();
@@ -277,7 +277,7 @@ final class ReconfigValidatorTest {
     }
 
     private void addStartedMember(long id) {
-        if (state.members().stream().noneMatch(member -> member.id() == id)) addUnstartedMember(id);
+        if (state.membership().members().stream().noneMatch(member -> member.id() == id)) addUnstartedMember(id);
         apply(new Command.MemberAttributes(id, "m" + id, List.of("http://client:" + id)));
     }
 

@@ -140,12 +140,6 @@ public final class PeerNetwork implements TransportFactory {
         return openedTransport;
     }
 
-    @Override
-    public boolean usesEtcdProtocol(long peerId) {
-        return transport instanceof FallbackTransport withFallback
-                ? withFallback.usesFallback(peerId)
-                : supportsEtcdPeers();
-    }
 
     /** Sets the node that has opened the transport. */
     public void nodeStarted(Node startedNode) {
@@ -160,7 +154,7 @@ public final class PeerNetwork implements TransportFactory {
     private boolean admitsUnknownPeer(long memberId) {
         Node startedNode = node;
         return startedNode != null
-                && (startedNode.leader() == 0 || startedNode.state().isRemovedMember(memberId));
+                && (startedNode.leader() == 0 || startedNode.state().membership().isRemoved(memberId));
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.api.dns.testing.FakeNameServer.Service;
-import io.quorate.engine.node.membership.Bootstrap;
 import io.quorate.engine.server.ClusterTestBase;
 import io.quorate.engine.server.EtcdServer;
 import io.quorate.engine.server.TestConfigs;
@@ -122,7 +121,7 @@ return TestConfigs.withDiscovery(config(name, name, false), bootstrap.plugin, bo
 
     private static Set<String> memberNames(EtcdServer server) {
         Set<String> names = new TreeSet<>();
-        server.node().state().members().forEach(member -> names.add(member.name()));
+        server.node().state().membership().members().forEach(member -> names.add(member.name()));
         return names;
     }
 

@@ -101,7 +101,7 @@ class RegistryDiscoveryTest extends DiscoveryContract {
                 TestDiscoveryEnv.of("a", List.of("http://a:1"), discoveryPlugin("token"), settings);
         assertEquals("a=http://a:1", discoveryPlugin("token").discover(env).toString());
         assertTrue(
-                service.node().state().leases().stream()
+                service.node().state().leases().all().stream()
                         .anyMatch(lease -> lease.ttl() == TokenLimits.DEFAULT.ttl().toSeconds()));
     }
 

@@ -12,7 +12,7 @@ import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig.Storage;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Caller;
@@ -162,7 +162,7 @@ class MemberRollbackTest {
                 StateStore store =
                         stores.openState(
                                 stores.requireDurablePlugin(Part.STATE), layout.stateDir());
-                StateMachine state = StateMachine.open(store)) {
+                StateWriter state = StateWriter.open(store)) {
             var self =
                     new Member(IDENTITY.memberId(), "a", List.of("http://a:1"), List.of(), false);
             state.apply(new Command.MemberAdd(self), new LogPosition(9, 2));

@@ -101,7 +101,7 @@ public final class V3Services {
                                 node::expectsLeader, node.electionTimeout().toNanos(), timer),
                         new LearnerInterceptor(node::isLearner),
                         new PreconditionInterceptor(
-                                () -> node.state().clusterVersion().isPresent(),
+                                () -> node.state().membership().clusterVersion().isPresent(),
                                 node::expectsLeader,
                                 metrics),
                         new MetricsInterceptor(
