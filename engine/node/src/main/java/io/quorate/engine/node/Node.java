@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.Request;
@@ -25,6 +26,7 @@ import io.quorate.engine.node.raft.ElectionTickAdvance;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.RaftStatusJson;
+import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
@@ -129,12 +131,18 @@ public final class Node implements AutoCloseable {
             MetricRegistry metrics,
             NodeListener listener,
             NodeRuntime runtime) {
-        try (var closeGuard = new CloseGuard(log, store)) {
-            Node node = new Node(config, cluster, log, store, metrics, listener, runtime);
-            closeGuard.release();
-            node.startLoops();
-            return node;
+        Node node;
+        try {
+            node = new Node(config, cluster, log, store, metrics, listener, runtime);
+        } catch (RuntimeException | Error e) {
+            var stores = new CloseStack();
+            stores.add(store);
+            stores.add(log);
+            stores.closeAfter(e);
+            throw e;
         }
+        node.startLoops();
+        return node;
     }
 
     private Node(
@@ -175,7 +183,7 @@ public final class Node implements AutoCloseable {
 
     private void tick() {
         components.raftLoop.tick();
-        components.proposer.tick();
+        components.submitter.tick();
         components.peers.ifPresent(PeerManager::tick);
         components.leases.tick();
         components.v2Expirer.tick();
@@ -184,7 +192,7 @@ public final class Node implements AutoCloseable {
         components.negotiator.tick();
         components.versionMonitor.tick();
         admission.tick();
-        components.diskMonitor.tick();
+        components.diskMonitor.tick(alarm -> components.proposer.proposeIdempotent(new Command.RaiseAlarm(alarm)), components.applyLoop::retryCommit);
         components.shutdown.tick();
     }
 
@@ -508,7 +516,7 @@ public final class Node implements AutoCloseable {
 
     /** Returns the current status of this member. */
     public NodeStatus status() {
-        RaftLoop.View view = components.raftLoop.view();
+        ReplicaState.View view = components.replica.view();
         return new NodeStatus(
                 components.identity.clusterId(),
                 components.identity.memberId(),
@@ -566,12 +574,12 @@ public final class Node implements AutoCloseable {
 
     /** Returns the current Raft term. */
     public long term() {
-        return components.raftLoop.view().term();
+        return components.replica.term();
     }
 
     /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
-        return components.raftLoop.view().leader();
+        return components.replica.leader();
     }
 
     /**
@@ -582,7 +590,7 @@ public final class Node implements AutoCloseable {
      */
     public boolean expectsLeader() {
         return leader() != 0
-                || components.raftLoop.hadLeaderContactWithin(2 * electionTimeout().toNanos());
+                || components.replica.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
 
     /**
@@ -590,7 +598,7 @@ public final class Node implements AutoCloseable {
      * one.
      */
     public Optional<Duration> leaderAge() {
-        OptionalLong electedAt = components.raftLoop.leaderChangedAt();
+        OptionalLong electedAt = components.replica.leaderChangedAt();
         return electedAt.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -605,8 +613,7 @@ public final class Node implements AutoCloseable {
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
         return components
-                .raftLoop
-                .view()
+                .replica.view()
                 .conf()
                 .learners()
                 .contains(components.identity.memberId());
@@ -614,17 +621,17 @@ public final class Node implements AutoCloseable {
 
     /** Returns the highest log index known to be committed. */
     public long committedIndex() {
-        return components.raftLoop.view().commit();
+        return components.replica.view().commit();
     }
 
     /** Returns the highest log index that is visible to reads. */
     public long appliedIndex() {
-        return components.applyLoop.applied().index();
+        return components.replica.applied().index();
     }
 
     /** Returns the number of local proposals in flight. */
     public int pendingProposalCount() {
-        return components.proposer.pendingCount();
+        return components.submitter.pendingCount();
     }
 
     /**
@@ -663,12 +670,12 @@ public final class Node implements AutoCloseable {
     /** Fails all pending requests and signals the loops to stop, without waiting for them. */
     private void halt() {
         failPendingRequests();
-        components.raftLoop.post(RaftEvent.Signal.STOP);
+        components.inbox.post(RaftEvent.Signal.STOP);
         components.applyLoop.stop();
     }
 
     private void failPendingRequests() {
-        components.proposer.close();
+        components.submitter.close();
         components.authentication.close();
         components.publisher.stop();
         components.negotiator.stop();
@@ -709,28 +716,4 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Closes the log and the store unless ownership was released. */
-    private static final class CloseGuard implements AutoCloseable {
-        private final RaftLog log;
-        private final StateStore store;
-        private boolean released;
-
-        private CloseGuard(RaftLog log, StateStore store) {
-            this.log = log;
-            this.store = store;
-        }
-
-        private void release() {
-            released = true;
-        }
-
-        @Override
-        public void close() {
-            if (!released) {
-                try (store) {
-                    log.close();
-                }
-            }
-        }
-    }
 }

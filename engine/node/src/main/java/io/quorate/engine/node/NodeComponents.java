@@ -14,6 +14,7 @@ import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.node.apply.CompactionScheduler;
 import io.quorate.engine.node.apply.CompactionThrottle;
+import io.quorate.engine.node.apply.EntryApplier;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaderConfirmation;
@@ -28,6 +29,7 @@ import io.quorate.engine.node.maintenance.MaintenanceOperations;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeerHashes;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
+import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
 import io.quorate.engine.node.maintenance.V2KeyExpirer;
 import io.quorate.engine.node.maintenance.V2StoreChecker;
@@ -44,32 +46,32 @@ import io.quorate.engine.node.metrics.MemoryMetrics;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerHttpClient;
 import io.quorate.engine.node.peer.TransportFactory;
+import io.quorate.engine.node.proposal.ProposalSubmitter;
 import io.quorate.engine.node.proposal.Proposer;
 import io.quorate.engine.node.proposal.RequestIdGenerator;
 import io.quorate.engine.node.proposal.TimeoutClassifier;
+import io.quorate.engine.node.protocol.ProtocolGate;
 import io.quorate.engine.node.protocol.ProtocolNegotiator;
-import io.quorate.engine.node.raft.ForwardedProposalBuffer;
 import io.quorate.engine.node.raft.HeartbeatDelayDetector;
-import io.quorate.engine.node.raft.InboundThrottle;
 import io.quorate.engine.node.raft.LeadershipTransfer;
 import io.quorate.engine.node.raft.LogCompactor;
 import io.quorate.engine.node.raft.LogSubscriber;
+import io.quorate.engine.node.raft.LogWriter;
+import io.quorate.engine.node.raft.PeerOutbox;
 import io.quorate.engine.node.raft.PeerSender;
 import io.quorate.engine.node.raft.PendingProposals;
-import io.quorate.engine.node.raft.ProposalPacer;
-import io.quorate.engine.node.raft.ProposalRetries;
+import io.quorate.engine.node.raft.ProposalQueue;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.raft.RaftLoggerAdapter;
 import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.ReadIndexQueue;
+import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.raft.StallDetector;
-import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.PendingRequestLimit;
 import io.quorate.engine.node.settings.FeatureGate;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
-import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
@@ -80,7 +82,6 @@ import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.RawNode;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
-import io.quorate.engine.state.HeapGuard;
 import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.StateWriter;
@@ -89,11 +90,11 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.Alarm;
-import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.transport.Peer;
 
 import java.time.Duration;
 import java.util.List;
@@ -106,8 +107,8 @@ import java.util.function.LongSupplier;
  * member's identity ({@link Bootstrap}) and constructs each component from the preceding ones.
  * Afterwards only the transport is running; its messages wait in the mailbox of the Raft loop.
  *
- * <p>The Raft loop is created late because it calls most other components. Those components query
- * the Raft loop through methods of this class, and only after the loops have started.
+ * <p>No component refers to one that is created after it (ADR 29). The others reach the two loops
+ * through the {@link RaftInbox}, and observe them through the {@link ReplicaState}.
  *
  * <p>The constructor runs on the thread that starts the member.
  */
@@ -143,9 +144,11 @@ final class NodeComponents {
     final NodeMetrics metrics;
     final ShutdownCoordinator shutdown;
     final DiskSpaceMonitor diskMonitor;
+    final ReplicaState replica;
     final RaftInbox inbox;
     final PendingRequestLimit readLimit;
     final PendingRequestLimit renewalLimit;
+    final ProposalSubmitter submitter;
     final Proposer proposer;
     final MaintenanceOperations maintenance;
     final MemberPublisher publisher;
@@ -174,12 +177,12 @@ final class NodeComponents {
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
     private final LongSupplier nanoTime;
-    private final Mailbox<RaftEvent> raftMailbox = new Mailbox<>();
+    
     private final PendingProposals pendingProposals;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
     private final CorruptionChecker corruptionChecker;
-    private final TimeoutClassifier timeoutClassifier;
+    
 
     /**
      * Creates all components.
@@ -222,79 +225,61 @@ final class NodeComponents {
 
         // Shutdown handling and the inputs of the Raft loop.
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
-        var inboundThrottle = new InboundThrottle(memory, config.electionTimeout().dividedBy(4));
+        this.replica = new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
         this.readLimit = new PendingRequestLimit(memory.reads());
         this.renewalLimit = new PendingRequestLimit(memory.renewals());
         this.inbox =
-                new RaftInbox(
-                        raftMailbox,
-                        inboundThrottle,
-                        nanoTime,
-                        timeout.toNanos(),
-                        shutdown::isStopping);
+                new RaftInbox(config, memory, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
                         config.settings(), state.storage()::quotaBytes, state.kv()::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor =
-                new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
+                new DiskSpaceMonitor(memberId, state::alarms);
         this.pendingProposals = new PendingProposals(metrics);
-        this.proposer =
-                new Proposer(
-                        memberId,
-                        config,
-                        memory,
-                        state,
-                        quota,
-                        stateMemory,
-                        diskMonitor,
-                        requestIds,
-                        this::applyBacklog,
-                        inbox::readBarrier,
-                        pendingProposals,
-                        raftMailbox::post,
-                        metrics,
-                        nanoTime,
-                        shutdown::isStopping);
+        this.submitter = new ProposalSubmitter(config, memory, requestIds, pendingProposals, inbox, metrics, nanoTime);
+        this.proposer = new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
 
         // Maintenance. A member that fails the initial corruption check serves no requests.
         this.maintenance = new MaintenanceOperations(state, registry, nanoTime, shutdown::fail);
-        this.peerClient =
-                new PeerHttpClient(
-                        timeout,
-                        cluster
-                                .transportFactory()
-                                .flatMap(TransportFactory::sslSocketFactory));
-        this.renewalClient =
-                new PeerHttpClient(
-                        timeout,
-                        cluster
-                                .transportFactory()
-                                .flatMap(TransportFactory::sslSocketFactory));
+        Optional<TransportFactory> transport = cluster.transportFactory();
+        var socketFactory = transport.flatMap(TransportFactory::sslSocketFactory);
+        this.peerClient = new PeerHttpClient(timeout, socketFactory);
+        this.renewalClient = new PeerHttpClient(timeout, socketFactory);
         var hashClient =
                 new PeerHashClient(identity, identityGate::identity, state.membership()::members, peerClient);
-        boolean standalone = cluster.transportFactory().isEmpty();
+        boolean standalone = transport.isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
                         standalone ? PeerHashes.NONE : hashClient,
                         standalone ? V2StoreChecker.PeerV2Hashes.NONE : hashClient::fetchV2Hashes);
-        if (CorruptCheck.of(config.settings()).compactionPeriod().isPositive()) {
+        CorruptCheck corruptCheck = CorruptCheck.of(config.settings());
+        if (corruptCheck.compactionPeriod().isPositive()) {
             writer.requireCompactionHashes();
         }
-        if (CorruptCheck.of(config.settings()).initial()) {
+        if (corruptCheck.initial()) {
             corruptionChecker.initialCheck();
         }
 
         // Publication, cluster version, leases and authentication.
+        this.authentication =
+                new Authentication(
+                        state,
+                        config.get(AUTH_TOKEN),
+                        config.memory().auxiliaryBytes(),
+                        nanoTime,
+                        runtime.wallClock(),
+                        timeout,
+                        inbox::readBarrier);
+        // Publication is also the first sync point for auth tokens, so a member that serves clients
+        // accepts new tokens.
         this.publisher =
                 new MemberPublisher(
-                        identity, config, timeout, this::publishAttributes, shutdown::isStopping);
+                        identity, config, timeout, attributes -> authentication.runAndRecordSyncPoint(() -> proposer.proposeIdempotent(attributes)), shutdown::isStopping);
         var versionClient = new PeerVersionClient(memberId, state.membership()::members, peerClient);
         boolean requestsEtcdProtocol =
-                cluster
-                        .transportFactory()
-                        .filter(TransportFactory::supportsEtcdPeers)
+                transport.filter(TransportFactory::supportsEtcdPeers)
                         .isPresent();
         this.negotiator =
                 new ProtocolNegotiator(
@@ -305,9 +290,9 @@ final class NodeComponents {
         this.versionMonitor =
                 new ClusterVersionMonitor(
                         state,
-                        () -> isLeader() && state.applied().term() == term(),
+                        () -> replica.isLeader() && state.applied().term() == replica.term(),
                         shutdown::isStopping,
-                        command -> proposer.propose(command, term()),
+                        command -> proposer.propose(command, replica.term()),
                         negotiator::nextVersion,
                         () ->
                                 CompletableFuture.supplyAsync(
@@ -318,32 +303,16 @@ final class NodeComponents {
         this.v2Expirer =
                 new V2KeyExpirer(
                         state.v2Store(),
-                        this::isLeader,
+                        replica::isLeader,
                         runtime.wallClock(),
-                        command -> proposer.propose(command, term()));
+                        command -> proposer.propose(command, replica.term()));
         this.lessor = createLessor();
-        this.authentication =
-                new Authentication(
-                        state,
-                        config.get(AUTH_TOKEN),
-                        config.memory().auxiliaryBytes(),
-                        nanoTime,
-                        runtime.wallClock(),
-                        timeout,
-                        inbox::readBarrier);
 
         // Raft, the peers, and the Raft and apply loops.
-        var snapshots =
-                new OutgoingSnapshots(
-                        state.storage()::view,
-                        new VersionedSnapshotFormat(
-                                cluster
-                                        .transportFactory()
-                                        .map(TransportFactory::etcdSnapshotFormat)
-                                        .orElse(SnapshotFormat.NATIVE)));
+        var snapshotFormat = new VersionedSnapshotFormat(transport.map(TransportFactory::etcdSnapshotFormat).orElse(SnapshotFormat.NATIVE));
+        var snapshots = new OutgoingSnapshots(state.storage()::view, snapshotFormat);
         var storage =
-                new RaftLogStorage(
-                        log,
+                new RaftLogStorage(log,
                         metrics.logBytesWritten::add,
                         memory.logBuffer().capacityBytes(),
                         state.applied().index(),
@@ -351,10 +320,8 @@ final class NodeComponents {
                         snapshots,
                         () -> state.protocol().sinceIndex());
         RawNode rawNode = createRawNode(bootstrap, storage);
-        this.peers = cluster.transportFactory().map(this::createPeerManager);
-        this.appendStatistics =
-                peers.map(PeerManager::appendStatistics)
-                        .orElseGet(() -> new AppendStatistics(nanoTime));
+        this.appendStatistics = new AppendStatistics(nanoTime);
+        this.peers = transport.map(this::createPeerManager);
         this.reconfigValidator =
                 new ReconfigValidator(config.settings(),
                         memberId,
@@ -368,13 +335,13 @@ final class NodeComponents {
                         () -> applyLoop.pollProgress() || maintenance.isDefragmenting(),
                         diskMonitor::isDiskFull,
                         nanoTime.getAsLong());
-        this.raftLoop = createRaftLoop(rawNode, bootstrap, storage, snapshots, requestIds.next());
-        this.timeoutClassifier = new TimeoutClassifier(config, raftLoop, reconfigValidator);
+        this.raftLoop = createRaftLoop(rawNode, storage, snapshots, requestIds.next());
+        
 
         // Operations that need more than one proposal.
         this.leadershipTransfer =
                 new LeadershipTransfer(
-                        memberId, timeout, reconfigValidator, raftLoop, inbox, nanoTime);
+                        memberId, timeout, reconfigValidator, replica, inbox, nanoTime);
         this.promoter =
                 new LearnerPromoter(
                         memberId,
@@ -391,51 +358,18 @@ final class NodeComponents {
                         proposer::propose,
                         lessor,
                         peers.map(present -> createLeaseForwarder()),
-                        this::isLeader,
+                        replica::isLeader,
                         nanoTime);
     }
 
 
-    /**
-     * Publishes the member's attributes. This is also the first sync point for auth tokens, so a
-     * member that serves clients accepts new tokens.
-     */
-    private CompletableFuture<Result> publishAttributes(Command attributes) {
-        return authentication.runAndRecordSyncPoint(() -> proposer.proposeIdempotent(attributes));
-    }
 
-    private boolean isLeader() {
-        return raftLoop.view().isLeader();
-    }
 
-    private long leader() {
-        return raftLoop.view().leader();
-    }
 
-    private long term() {
-        return raftLoop.view().term();
-    }
 
-    private CompletableFuture<?> raiseAlarm(Alarm alarm) {
-        return proposer.proposeIdempotent(new Command.RaiseAlarm(alarm));
-    }
 
-    private void checkStateMemory() {
-        if (stateMemory.update(applyBacklog() <= 0, state.kv().hasCompactedHistory())) {
-            var _ = proposer.raiseMemoryAlarm();
-        }
-        // The alarm cannot stop entries that members with more memory have already committed.
-        if (state.storage().memoryBytes() > 2 * config.memory().stateBytes()) HeapGuard.check();
-    }
 
-    private void retryCommit() {
-        applyLoop.retryCommit();
-    }
 
-    /** Returns the number of entries that are committed but not yet applied. */
-    private long applyBacklog() {
-        return raftLoop.view().commit() - applyLoop.applied().index();
-    }
 
     /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */
     void closeState() {
@@ -448,10 +382,10 @@ final class NodeComponents {
                 config.settings(),
                 new AutoCompactor.Host(
                         state::revision,
-                        this::isLeader,
+                        replica::isLeader,
                         revision -> proposer.propose(new Command.Compact(revision, false))),
                 corruptionChecker,
-                this::isLeader,
+                replica::isLeader,
                 nanoTime,
                 runtime.ticker());
     }
@@ -496,7 +430,7 @@ final class NodeComponents {
 
                     @Override
                     public long appliedIndex() {
-                        return applyLoop.applied().index();
+                        return replica.applied().index();
                     }
                 },
                 metrics.leases,
@@ -509,8 +443,8 @@ final class NodeComponents {
         return new LeaseForwarder(
                 lessor,
                 new LeaseForwarder.Leadership(
-                        this::isLeader,
-                        () -> reconfigValidator.member(leader()),
+                        replica::isLeader,
+                        () -> reconfigValidator.member(replica.leader()),
                         inbox::readBarrier),
                 renewalClient,
                 peerClient,
@@ -520,19 +454,11 @@ final class NodeComponents {
                 config.electionTimeout().toNanos());
     }
 
-    private PeerManager createPeerManager(TransportFactory transportFactory) {
-        return new PeerManager(
-                identity,
-                config.peerUrls(), state, writer::beginInstall,
-                inbox::postFromPeer,
-                shutdown::onRemoved,
-                shutdown::fail,
-                negotiator,
-                identityGate,
-                diskMonitor,
-                metrics.snapshots,
-                nanoTime,
-                transportFactory);
+
+    private PeerManager createPeerManager(TransportFactory transport) {
+        var snapshots = new SnapshotTransfers(identity.memberId(), new VersionedSnapshotFormat(transport.etcdSnapshotFormat()), writer::beginInstall, inbox::postFromPeer, shutdown::fail, diskMonitor, metrics.snapshots, nanoTime);
+        var self = new Peer(identity.memberId(), config.peerUrls());
+        return new PeerManager(state, inbox::postFromPeer, shutdown, new ProtocolGate(state, negotiator), identityGate, snapshots, appendStatistics, handler -> transport.open(identity.clusterId(), self, handler));
     }
 
     private RawNode createRawNode(Bootstrap bootstrap, RaftLogStorage storage) {
@@ -562,91 +488,30 @@ final class NodeComponents {
         return rawNode;
     }
 
+
+
     private ApplyLoop createApplyLoop() {
-        var checkpointer =
-                new Checkpointer(
-                        config,
-                        log::sizeOnDisk,
-                        nanoTime,
-                        metrics.checkpoints,
-                        position -> raftMailbox.post(new RaftEvent.Checkpointed(position)),
-                        shutdown::fail,
-                        diskMonitor);
-        var observer =
-                new ApplyObserver(
-                        metrics,
-                        identity,
-                        state.membership().clusterVersion().orElse(""),
-                        publisher.versionKnown(),
-                        versionMonitor::updateIfNeeded,
-                        config.get(WARNING_APPLY_DURATION),
-                        runtime.wallClock());
-        return new ApplyLoop(writer,
-                pendingProposals,
-                checkpointer,
-                observer,
-                subscriber,
-                quota,
-                proposer::raiseQuotaAlarm,
-                this::checkStateMemory,
-                new CompactionScheduler(writer,
-                        CompactionThrottle.of(config.settings()),
-                        quota,
-                        stateMemory,
-                        observer,
-                        metrics.ranges::value,
-                        nanoTime),
-                memory.applyBytes(),
-                lessor,
-                authentication,
-                nanoTime,
-                runtime.workers(),
-                raftMailbox::post,
-                shutdown::fail,
-                shutdown::hasFailed,
-                diskMonitor);
+        var checkpointer = new Checkpointer(config, memory.applyBytes(), log::sizeOnDisk, nanoTime, metrics.checkpoints, position -> inbox.post(new RaftEvent.Checkpointed(position)), shutdown::fail, diskMonitor);
+        var observer = new ApplyObserver(metrics, identity, state.membership().clusterVersion().orElse(""), publisher.versionKnown(), versionMonitor::updateIfNeeded, config.get(WARNING_APPLY_DURATION), runtime.wallClock());
+        var compaction = new CompactionScheduler(writer, CompactionThrottle.of(config.settings()), quota, stateMemory, observer, metrics.ranges::value, nanoTime);
+        SpaceAlarm spaceAlarm = proposer.spaceAlarm();
+        var applier = new EntryApplier(writer, replica, pendingProposals, spaceAlarm, observer, subscriber, lessor, authentication, nanoTime);
+        return new ApplyLoop(writer, applier, checkpointer, compaction, spaceAlarm, inbox, shutdown, runtime);
     }
 
-    private RaftLoop createRaftLoop(
-            RawNode rawNode,
-            Bootstrap bootstrap,
-            RaftLogStorage storage,
-            OutgoingSnapshots snapshots,
-            long initialReadId) {
-        return new RaftLoop(
-                raftMailbox,
-                identity.memberId(),
-                rawNode,
-                bootstrap.conf(),
-                state.applied(),
-                storage,
-                memory,
-                diskMonitor,
-                new LogCompactor(config, subscriber),
-                new ReadIndexQueue(metrics, initialReadId),
-                pendingProposals,
-                new ForwardedProposalBuffer(
-                        config.electionTicks(), memory.logBuffer().capacityBytes()),
-                new ProposalPacer(
-                        memory.logBuffer(),
-                        nanoTime,
-                        runtime.workers(),
-                        () -> raftMailbox.post(RaftEvent.Signal.PROPOSALS_DUE)),
-                new ProposalRetries(config.electionTicks()),
-                metrics,
-                snapshots,
-                peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE),
-                new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
-                stallDetector,
-                nanoTime,
-                new RaftCallbacks());
+    private RaftLoop createRaftLoop(RawNode rawNode, RaftLogStorage storage, OutgoingSnapshots snapshots, long initialReadId) {
+        var logWriter = new LogWriter(storage, memory.logBuffer(), diskMonitor, new LogCompactor(config, subscriber), inbox, applyLoop::install);
+        var proposals = new ProposalQueue(config, memory.logBuffer(), pendingProposals, replica, inbox, new TimeoutClassifier(config, replica, reconfigValidator)::classify, LeaderConfirmation.revocationDelayNanos(config.electionTimeout().toNanos()), runtime);
+        var outbox = new PeerOutbox(peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE), snapshots, new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats), nanoTime);
+        var reads = new ReadIndexQueue(metrics, initialReadId);
+        return new RaftLoop(inbox, rawNode, replica, logWriter, proposals, reads, outbox, stallDetector, new RaftCallbacks());
     }
 
     /** Gives the learner promoter access to this member. */
     private final class PromotionHost implements LearnerPromoter.Host {
         @Override
         public long leader() {
-            return NodeComponents.this.leader();
+            return replica.leader();
         }
 
         @Override
@@ -672,15 +537,7 @@ final class NodeComponents {
             applyLoop.apply(entries, responses);
         }
 
-        @Override
-        public long appliedIndex() {
-            return applyLoop.applied().index();
-        }
 
-        @Override
-        public void install(ReceivedSnapshot snapshot) {
-            applyLoop.install(snapshot);
-        }
 
         @Override
         public void onLeaderReady(long term) {
@@ -698,14 +555,10 @@ final class NodeComponents {
             lessor.onAppended(entries);
         }
 
-        @Override
-        public long revocationDelayNanos() {
-            return LeaderConfirmation.revocationDelayNanos(config.electionTimeout().toNanos());
-        }
 
         @Override
         public void scheduleEarlyCampaign(int rank) {
-            Runnable campaign = () -> raftMailbox.post(RaftEvent.Signal.CAMPAIGN_EARLY);
+            Runnable campaign = () -> inbox.post(RaftEvent.Signal.CAMPAIGN_EARLY);
             long delayNanos = rank * config.tick().toNanos() / EARLY_CAMPAIGNS_PER_TICK;
             if (rank == 0) campaign.run();
             else runtime.workers().executeAfter(delayNanos, "early-campaign", campaign);
@@ -719,10 +572,6 @@ final class NodeComponents {
             }
         }
 
-        @Override
-        public EtcdError timeoutError(long deadline) {
-            return timeoutClassifier.classify(deadline);
-        }
 
         @Override
         public void onFailure(Throwable cause) {

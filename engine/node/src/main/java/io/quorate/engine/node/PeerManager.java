@@ -10,39 +10,25 @@ import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.IdentityGate;
 import io.quorate.engine.node.metrics.AppendStatistics;
-import io.quorate.engine.node.metrics.SnapshotMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
-import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.protocol.ProtocolGate;
-import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.PeerSender;
 import io.quorate.engine.node.raft.RaftEvent;
-import io.quorate.engine.node.snapshot.NewerClusterException;
-import io.quorate.engine.node.snapshot.ReceivedSnapshot;
-import io.quorate.engine.node.snapshot.SnapshotFormat;
-import io.quorate.engine.node.snapshot.VersionedSnapshotFormat;
-import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.PeerMessageValidator;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.raft.protocol.Snapshot;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Member;
-import io.quorate.spi.storage.LogIdentity;
-import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
-import io.quorate.spi.storage.SnapshotInstaller;
-import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
-import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
+
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -54,11 +40,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
 /**
  * Keeps the transport's peers in sync with the cluster membership, and passes messages between the
@@ -92,19 +76,16 @@ final class PeerManager implements PeerSender, AutoCloseable {
     /** The size of a forwarded entry that every connection may validate at the same time. */
     private static final int MAX_CONCURRENT_PROPOSAL_BYTES = 4 << 10;
 
-    private final LogIdentity identity;
+    private final long localId;
     private final StateReader state;
- private final Function<LogPosition, SnapshotInstaller> beginInstall;
+ 
     private final Consumer<RaftEvent> raftEventSink;
-    private final Runnable onRemoved;
-    private final Consumer<Throwable> onFailure;
+    private final ShutdownCoordinator shutdown;
     private final ProtocolGate gate;
     private final IdentityGate identityGate;
-    private final DiskSpaceMonitor diskMonitor;
-    private final SnapshotMetrics metrics;
-    private final LongSupplier nanoTime;
+    private final SnapshotTransfers snapshots;
     private final AppendStatistics appendStatistics;
-    private final SnapshotFormat snapshotFormat;
+    
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -117,7 +98,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final Map<Long, Peer> recordedPeers = new HashMap<>();
     private final Map<Long, Peer> announcedPeers = new LinkedHashMap<>();
     private int ticks;
-    private final Semaphore snapshotPermit = new Semaphore(1);
+    
 
     /** Admits one thread at a time to decoding that needs much more memory than its input. */
     private final ReentrantLock largeDecodeLock = new ReentrantLock(/* fair= */ true);
@@ -128,48 +109,24 @@ final class PeerManager implements PeerSender, AutoCloseable {
     /**
      * Opens the transport.
      *
-     * @param peerUrls the peer URLs of this member
      * @param raftEventSink receives the incoming messages
-     * @param onRemoved called, possibly repeatedly, when a peer reports that this member was
-     *     removed
-     * @param onFailure stops the member if the cluster is too new for this build, or the data
-     *     directory is not that of this member
+     * @param shutdown notified, possibly repeatedly, when a peer reports that this member was
+     *     removed, and if the data directory is not that of this member
+     * @param transportOpener opens the transport, given the handler of its callbacks
      */
-    PeerManager(
-            LogIdentity identity,
-            List<String> peerUrls,
-            StateReader state,
- Function<LogPosition, SnapshotInstaller> beginInstall,
-            Consumer<RaftEvent> raftEventSink,
-            Runnable onRemoved,
-            Consumer<Throwable> onFailure,
-            ProtocolNegotiator negotiator,
-            IdentityGate identityGate,
-            DiskSpaceMonitor diskMonitor,
-            SnapshotMetrics metrics,
-            LongSupplier nanoTime,
-            TransportFactory transportFactory) {
-        this.identity = identity;
+    PeerManager(StateReader state, Consumer<RaftEvent> raftEventSink, ShutdownCoordinator shutdown, ProtocolGate gate, IdentityGate identityGate, SnapshotTransfers snapshots, AppendStatistics appendStatistics, Function<PeerHandler, Transport> transportOpener) {
+        this.localId = identityGate.memberId();
         this.state = state;
- this.beginInstall = beginInstall;
         this.raftEventSink = raftEventSink;
-        this.onRemoved = onRemoved;
-        this.onFailure = onFailure;
-        this.gate = new ProtocolGate(state, negotiator);
+        this.shutdown = shutdown;
+        this.gate = gate;
         this.identityGate = identityGate;
-        this.diskMonitor = diskMonitor;
-        this.snapshotFormat = new VersionedSnapshotFormat(transportFactory.etcdSnapshotFormat());
-        this.metrics = metrics;
-        this.nanoTime = nanoTime;
-        this.appendStatistics = new AppendStatistics(nanoTime);
+        this.snapshots = snapshots;
+        this.appendStatistics = appendStatistics;
         // Peers can connect as soon as the transport is open. The lock blocks their threads until
         // the transport field is assigned.
         synchronized (this) {
-            this.transport =
-                    transportFactory.open(
-                            identity.clusterId(),
-                            new Peer(identity.memberId(), peerUrls),
-                            new InboundHandler());
+            this.transport = transportOpener.apply(new InboundHandler());
         }
     }
 
@@ -184,7 +141,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                         member.id(),
                         "member has no valid peer URL; correct it with \"etcdctl member update\""
                                 + " or remove it with \"etcdctl member remove\"");
-            } else if (member.id() != identity.memberId()) {
+            } else if (member.id() != localId) {
                 desiredPeers.put(member.id(), new Peer(member.id(), member.peerUrls()));
             }
         }
@@ -206,7 +163,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
     /** Called at each Raft tick. */
     void tick() {
         identityGate.tick(
-                refusal -> transport.send(refusal.message().to(), encode(refusal)), onFailure);
+                refusal -> transport.send(refusal.message().to(), encode(refusal)), shutdown::fail);
         refreshStaleUrls();
     }
 
@@ -243,7 +200,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 previousPeer == null ? "added remote peer" : "updated remote peer",
                 LogFields.of(
                         "local-member-id",
-                        hex(identity.memberId()),
+                        hex(localId),
                         "remote-peer-id",
                         hex(peer.memberId()),
                         "remote-peer-urls",
@@ -267,7 +224,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 "removed remote peer",
                 LogFields.of(
                         "local-member-id",
-                        hex(identity.memberId()),
+                        hex(localId),
                         "removed-remote-peer-id",
                         hex(id)));
     }
@@ -307,48 +264,10 @@ final class PeerManager implements PeerSender, AutoCloseable {
             raftEventSink.accept(new RaftEvent.SnapshotSent(to, false));
             return;
         }
-        // The callback must not retain the message, whose data may be a whole v2 store.
-        Map<String, Object> fields = logFields(to, message.requireSnapshot());
-        LOG.log(INFO, "sending database snapshot", fields);
-        SnapshotMetrics.Transfer transfer = metrics.startSend(to);
-        long start = nanoTime.getAsLong();
-        transport
-                .sendSnapshot(to, encode(envelope), new ViewBody(view, snapshotFormat))
-                .whenComplete((done, thrown) -> {
-                    transfer.end(thrown == null, nanoTime.getAsLong() - start);
-                    if (thrown == null) {
-                        LOG.log(INFO, "sent database snapshot", fields);
-                    } else {
-                        var failure = new LinkedHashMap<>(fields);
-                        failure.put("error", String.valueOf(thrown.getMessage()));
-                        LOG.log(WARNING, "failed to send database snapshot", failure);
-                    }
-                    raftEventSink.accept(new RaftEvent.SnapshotSent(to, thrown == null));
-                });
+        snapshots.send(transport, message, encode(envelope), view);
     }
 
-    private Map<String, Object> logFields(long peerId, Snapshot snapshot) {
-        return LogFields.of(
-                "local-member-id",
-                hex(identity.memberId()),
-                "remote-peer-id",
-                hex(peerId),
-                "snapshot-index",
-                snapshot.index());
-    }
 
-    /** Streams a read view as a snapshot body. */
-    private record ViewBody(ReadView view, SnapshotFormat snapshotFormat) implements SnapshotBody {
-        @Override
-        public void writeTo(OutputStream out) throws IOException {
-            snapshotFormat.write(view, out);
-        }
-
-        @Override
-        public void close() {
-            view.close();
-        }
-    }
 
     /**
      * Returns the {@link System#nanoTime} at which a peer connected, or empty if it is
@@ -368,9 +287,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
         return identityGate.awaitsFormerPeers();
     }
 
-    AppendStatistics appendStatistics() {
-        return appendStatistics;
-    }
 
     /** Returns the number of connected peers. */
     synchronized int connectedPeerCount() {
@@ -393,7 +309,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         }
         var fields =
                 LogFields.of(
-                        "local-member-id", hex(identity.memberId()), "remote-peer-id", hex(peerId));
+                        "local-member-id", hex(localId), "remote-peer-id", hex(peerId));
         fields.putAll(LogFields.of(keysAndValues));
         LOG.log(WARNING, warning, fields);
     }
@@ -474,7 +390,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 if (!hasSameIdentity(from, envelope)) return;
                 Message message = envelope.message();
                 PeerMessageValidator.validate(message, false);
-                if (message.to() != identity.memberId()) return;
+                if (message.to() != localId) return;
                 if (!gate.accept(from, envelope)) {
                     warnOnce(
                             from,
@@ -516,39 +432,11 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
         }
 
-        /**
-         * Receives one snapshot at a time, because the state store supports only one open
-         * installer.
-         */
+        
         @Override
         public CompletableFuture<Void> receiveSnapshot(long from, byte[] header, InputStream body)
                 throws IOException {
-            if (!snapshotPermit.tryAcquire()) {
-                throw new IOException("another snapshot is being received; retry later");
-            }
-            CompletableFuture<Void> outcome = null;
-            SnapshotMetrics.Transfer transfer = metrics.startReceive(from);
-            long start = nanoTime.getAsLong();
-            try {
-                outcome = stageSnapshot(from, decodeSnapshotHeader(from, header), body);
-            } catch (StorageException e) {
-                // The sender will retry.
-                if (e instanceof StorageException.NoSpaceException noSpace) {
-                    diskMonitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, noSpace);
-                }
-                throw new IOException("cannot store the snapshot: " + e.getMessage(), e);
-            } finally {
-                if (outcome == null) {
-                    transfer.end(false, nanoTime.getAsLong() - start);
-                    snapshotPermit.release();
-                }
-            }
-            return outcome.whenComplete((done, thrown) -> {
-                long nanos = nanoTime.getAsLong() - start;
-                transfer.end(thrown == null, nanos);
-                if (thrown == null) metrics.recordSave(nanos);
-                snapshotPermit.release();
-            });
+            return snapshots.receive(from, () -> decodeSnapshotHeader(from, header), body);
         }
 
         private Message decodeSnapshotHeader(long from, byte[] header) throws IOException {
@@ -559,57 +447,13 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 }
                 Message message = envelope.message();
                 PeerMessageValidator.validate(message, true);
-                if (message.to() == identity.memberId()) return message;
+                if (message.to() == localId) return message;
                 throw new IOException("the snapshot is addressed to another member");
             } catch (IllegalArgumentException e) {
                 throw new IOException(e.getMessage(), e);
             }
         }
 
-        private CompletableFuture<Void> stageSnapshot(long from, Message message, InputStream body)
-                throws IOException {
-            LOG.log(
-                    INFO,
-                    "receiving database snapshot",
-                    logFields(from, message.requireSnapshot()));
-            LogPosition position =
-                    new LogPosition(
-                            message.requireSnapshot().index(), message.requireSnapshot().term());
-            SnapshotInstaller installer = beginInstall.apply(position);
-            boolean staged = false;
-            try {
-                snapshotFormat.read(message.requireSnapshot(), body, installer);
-                installer.prepare();
-                diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
-                staged = true;
-            } catch (NewerClusterException e) {
-                onFailure.accept(
-                        new StorageException.IncompatibleFormatException(
-                                String.valueOf(e.getMessage())));
-                throw e;
-            } catch (IOException
-                    | StorageException.IncompatibleFormatException
-                    | StorageException.CorruptionException e) {
-                var fields = logFields(from, message.requireSnapshot());
-                fields.put("error", String.valueOf(e.getMessage()));
-                LOG.log(WARNING, "failed to receive database snapshot", fields);
-                throw e;
-            } finally {
-                if (!staged) {
-                    installer.close();
-                }
-            }
-            ReceivedSnapshot receivedSnapshot =
-                    new ReceivedSnapshot(message, installer, new CompletableFuture<>());
-            raftEventSink.accept(new RaftEvent.SnapshotReceived(receivedSnapshot));
-            return receivedSnapshot
-                    .future()
-                    .thenRun(() ->
-                            LOG.log(
-                                    INFO,
-                                    "received database snapshot",
-                                    logFields(from, message.requireSnapshot())));
-        }
 
         @Override
         public void onUnreachable(long to) {
@@ -647,7 +491,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             } else {
                 warnOnce(memberId, explanation);
             }
-            if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId)) onRemoved.run();
+            if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId)) shutdown.onRemoved();
         }
 
         /** A restored member must not yield to a stranger from the cluster that it replaces. */

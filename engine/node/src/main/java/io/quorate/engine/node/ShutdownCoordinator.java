@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.runtime.FailureHandler;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
 import io.quorate.spi.storage.StorageException;
 
@@ -24,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Thread-safe, except that only the ticker thread may call {@link #tick()}.
  */
-final class ShutdownCoordinator {
+final class ShutdownCoordinator implements FailureHandler {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     /** How long a removed member keeps running, so that its last responses are delivered. */
@@ -60,8 +61,8 @@ final class ShutdownCoordinator {
         return stopping;
     }
 
-    /** Returns whether the member has failed. Nothing is applied or written afterwards. */
-    boolean hasFailed() {
+    @Override
+    public boolean hasFailed() {
         return failed;
     }
 
@@ -75,8 +76,8 @@ final class ShutdownCoordinator {
         stopping = true;
     }
 
-    /** Implements {@link Node#fail}. */
-    void fail(Throwable cause) {
+    @Override
+    public void fail(Throwable cause) {
         if (!failureReported.compareAndSet(false, true)) {
             return;
         }

@@ -10,11 +10,14 @@ import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.codec.RaftMessageCodec;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityGate;
+import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.peer.PeerHandler;
+import io.quorate.engine.node.protocol.ProtocolGate;
 import io.quorate.engine.node.protocol.ProtocolNegotiator;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
@@ -43,11 +46,14 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 @Timeout(60)
 final class PeerManagerTest {
+    private final List<RaftEvent> events = new ArrayList<>();
+    private final ShutdownCoordinator shutdown = new ShutdownCoordinator(1, TestMember.CONFIG.tick(), failure -> {}, () -> {});
+
     /**
      * Members that start together can connect to each other before the constructor has returned.
      */
@@ -59,7 +65,7 @@ final class PeerManagerTest {
         try (StateWriter state =
                 StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
             PeerManager peerManager =
-                    new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                    peerManager(state, false, handler -> {
                                 Thread connectingThread =
                                         Thread.ofPlatform()
                                                 .start(() -> {
@@ -86,13 +92,13 @@ final class PeerManagerTest {
 
     @Test
     void invalidMessagesDoNotReachRaft() throws Exception {
-        List<RaftEvent> events = new ArrayList<>();
+        
         List<PeerHandler> handlers = new ArrayList<>();
         try (StateWriter state =
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, events::add, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                        peerManager(state, false, handler -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
@@ -127,17 +133,17 @@ final class PeerManagerTest {
     @ValueSource(booleans = {false, true})
     void strangerCanReportTheRemovalOfAnEmptyMemberOnly(boolean restored) {
         List<PeerHandler> handlers = new ArrayList<>();
-        var removed = new AtomicBoolean();
+        
         try (StateWriter state =
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> removed.set(true), failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, restored), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                        peerManager(state, restored, handler -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
             handlers.getFirst().onRejected(2, RejectionReason.REMOVED, "removed");
-            assertEquals(!restored, removed.get());
+            assertEquals(!restored, shutdown.isRemoved());
         }
     }
 
@@ -150,7 +156,7 @@ final class PeerManagerTest {
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager peerManager =
-                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                        peerManager(state, false, handler -> {
                                     handlers.add(handler);
                                     return transport;
                                 })) {
@@ -166,6 +172,13 @@ final class PeerManagerTest {
                             .toList(),
                     transport.dialedPeers.stream().map(Peer::memberId).toList());
         }
+    }
+
+    /** Returns the manager of member 1, which reports to {@link #events} and {@link #shutdown}. */
+    private PeerManager peerManager(StateWriter state, boolean restored, Function<PeerHandler, Transport> opener) {
+        var snapshots = new SnapshotTransfers(1, SnapshotFormat.NATIVE, state::beginInstall, events::add, shutdown::fail, new DiskSpaceMonitor(1, List::of), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0);
+        var gate = new ProtocolGate(state, new ProtocolNegotiator(1, 3, 10, state));
+        return new PeerManager(state, events::add, shutdown, gate, identityGate(state, restored), snapshots, new AppendStatistics(() -> 0), opener);
     }
 
     /** Returns the gate of member 1 on a new data directory. */

@@ -1,5 +1,2 @@
-/**
- * Formats durations and file errors as Go does, so that messages match etcd's, and parses memory
- * sizes.
- */
+/** Formats file errors as Go does. */
 package io.quorate.etcd.format;

@@ -140,11 +140,11 @@ final class StartupIT {
         assertNotEquals(List.of(), loadedJerseyClasses(classLoadLog));
     }
 
-    /** Ignores {@code jakarta.inject}, which the composition root uses at every start. */
+    
     private static List<String> loadedJerseyClasses(Path classLoadLog) throws IOException {
         try (Stream<String> lines = Files.lines(classLoadLog)) {
             return lines.filter(line ->
-                            line.matches(".* (org\\.glassfish|jakarta(?!\\.inject\\.))\\..*"))
+                            line.matches(".* (org\\.glassfish|jakarta)\\..*"))
                     .toList();
         }
     }

@@ -1,50 +1,29 @@
 package io.quorate.engine.node.apply;
 
-import static java.util.Objects.requireNonNull;
-
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.quorate.engine.auth.Authentication;
-import io.quorate.engine.node.codec.CommandCodec;
-import io.quorate.engine.node.codec.EntryDecoder;
-import io.quorate.engine.node.lease.Lessor;
-import io.quorate.engine.node.maintenance.BackendQuota;
-import io.quorate.engine.node.raft.LogSubscriber;
-import io.quorate.engine.node.raft.PendingProposal;
-import io.quorate.engine.node.raft.PendingProposals;
+import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.raft.RaftInbox;
 import io.quorate.engine.node.runtime.EventLoop;
+import io.quorate.engine.node.runtime.FailureHandler;
 import io.quorate.engine.node.runtime.Mailbox;
+import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
-import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.confchange.ConfChange;
-import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
-import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.compat.UnsupportedEntryException;
-import io.quorate.engine.state.model.EtcdError;
-import io.quorate.engine.state.model.EtcdException;
-import io.quorate.spi.storage.IoThread;
-import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.StateStore.Durability;
-import io.quorate.spi.storage.StorageException;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop that applies committed entries to the state machine. It commits each batch before
@@ -59,33 +38,21 @@ import org.jspecify.annotations.Nullable;
 public final class ApplyLoop implements EventLoop {
     private static final long SPILL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The key-values of a larger result are deferred, and read by the proposer's thread. */
-    private static final long INLINE_RESULT_BYTES = 4 << 10;
 
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateWriter state;
-    private final EtcdCompatibility compatibility;
-    private final PendingProposals proposals;
+    private final EntryApplier applier;
     private final Checkpointer checkpointer;
-    private final ApplyObserver observer;
-    private final LogSubscriber subscriber;
-    private final BackendQuota quota;
-    private final Supplier<CompletableFuture<?>> raiseQuotaAlarm;
-    private final Runnable checkMemory;
     private final CompactionScheduler compaction;
-    private final long maxUncommittedBytes;
-    private final Lessor lessor;
-    private final Authentication authentication;
+    private final SpaceAlarm spaceAlarm;
+    private final RaftInbox raft;
+    private final FailureHandler failures;
     private final LongSupplier nanoTime;
     private final Workers workers;
-    private final Consumer<RaftEvent> raftEventSink;
-    private final Consumer<Throwable> onFailure;
-    private final BooleanSupplier hasFailed;
-    private final DiskSpaceMonitor diskMonitor;
-    private final List<Completion> completions = new ArrayList<>();
+    private final Consumer<Command> reclaimSpace = this::reclaimSpaceFor;
     private final AtomicBoolean progressed = new AtomicBoolean();
-    private volatile LogPosition applied;
+    
     private boolean stopping;
     private volatile boolean stopRequested;
     private boolean commitDeferred;
@@ -99,60 +66,22 @@ public final class ApplyLoop implements EventLoop {
     /**
      * Creates the loop.
      *
-     * @param raiseQuotaAlarm raises this member's NOSPACE alarm; completes when the attempt has
-     *     succeeded or failed
-     * @param checkMemory checks the memory usage of the state, at least after each iteration
      * @param compaction runs the steps of physical compaction
-     * @param maxUncommittedBytes the heap size of applied changes above which they are committed
-     * @param lessor notified of granted and revoked leases before their proposals complete
-     * @param authentication notified of token changes and of the applied index
-     * @param workers schedules the end of compaction pauses
-     * @param raftEventSink notified of applied entries
-     * @param onFailure receives the error that terminates this loop
-     * @param hasFailed whether the member has failed, after which nothing is applied
-     * @param diskMonitor notified of the room for uncommitted changes, and if the final flush finds
-     *     the disk full
+     * @param spaceAlarm checks the memory usage of the state, at least after each iteration
+     * @param raft notified of applied entries
+     * @param failures receives the error that terminates this loop. Nothing is applied after any
+     *     failure of the member
      */
-    public ApplyLoop(
-            StateWriter state,
-            PendingProposals proposals,
-            Checkpointer checkpointer,
-            ApplyObserver observer,
-            LogSubscriber subscriber,
-            BackendQuota quota,
-            Supplier<CompletableFuture<?>> raiseQuotaAlarm,
-            Runnable checkMemory,
-            CompactionScheduler compaction,
-            long maxUncommittedBytes,
-            Lessor lessor,
-            Authentication authentication,
-            LongSupplier nanoTime,
-            Workers workers,
-            Consumer<RaftEvent> raftEventSink,
-            Consumer<Throwable> onFailure,
-            BooleanSupplier hasFailed,
-            DiskSpaceMonitor diskMonitor) {
+    public ApplyLoop(StateWriter state, EntryApplier applier, Checkpointer checkpointer, CompactionScheduler compaction, SpaceAlarm spaceAlarm, RaftInbox raft, FailureHandler failures, NodeRuntime runtime) {
         this.state = state;
-        this.compatibility = new EtcdCompatibility(state);
-        this.proposals = proposals;
+        this.applier = applier;
         this.checkpointer = checkpointer;
-        this.observer = observer;
-        this.subscriber = subscriber;
-        this.quota = quota;
-        this.raiseQuotaAlarm = raiseQuotaAlarm;
-        this.checkMemory = checkMemory;
         this.compaction = compaction;
-        this.maxUncommittedBytes = maxUncommittedBytes;
-        this.lessor = lessor;
-        this.authentication = authentication;
-        this.nanoTime = nanoTime;
-        this.workers = workers;
-        this.raftEventSink = raftEventSink;
-        this.onFailure = onFailure;
-        this.hasFailed = hasFailed;
-        this.diskMonitor = diskMonitor;
-        this.applied = state.applied();
-        subscriber.onApplied(applied.index(), state.revision());
+        this.spaceAlarm = spaceAlarm;
+        this.raft = raft;
+        this.failures = failures;
+        this.nanoTime = runtime.nanoTime();
+        this.workers = runtime.workers();
         state.setSpillAction(this::spill);
     }
 
@@ -179,10 +108,6 @@ public final class ApplyLoop implements EventLoop {
         mailbox.post(Signal.RETRY_COMMIT);
     }
 
-    /** Returns the position of the last entry that is visible to reads. Thread-safe. */
-    public LogPosition applied() {
-        return applied;
-    }
 
     /**
      * Returns whether the loop has applied an entry, or a part of a large one, since the last call.
@@ -211,7 +136,7 @@ public final class ApplyLoop implements EventLoop {
     @Override
     public boolean runOnce() {
         try {
-            if (!hasFailed.getAsBoolean()) {
+            if (!failures.hasFailed()) {
                 long start = nanoTime.getAsLong();
                 mailbox.drainTo(pendingWork);
                 if (!isUncommittedLimitExceeded() || retryCommitIfRequested()) {
@@ -221,25 +146,25 @@ public final class ApplyLoop implements EventLoop {
                 if (canCompact()) {
                     compact(nanoTime.getAsLong() - start);
                 }
-                checkMemory.run();
-                diskMonitor.setStateBufferBytes(maxUncommittedBytes - state.uncommittedHeapBytes());
+                spaceAlarm.checkMemory();
+                checkpointer.reportBufferSpace(state);
             }
-            boolean isLastIteration = stopping || hasFailed.getAsBoolean();
-            if (isLastIteration && !hasFailed.getAsBoolean()) {
-                flushOnStop();
+            boolean isLastIteration = stopping || failures.hasFailed();
+            if (isLastIteration && !failures.hasFailed()) {
+                checkpointer.flushOnStop(state);
             }
             return !isLastIteration;
         } catch (SpillAbortedException e) {
             // The next start replays the command.
             return false;
         } catch (Throwable t) {
-            onFailure.accept(t);
+            failures.fail(t);
             return false;
         }
     }
 
     private boolean isUncommittedLimitExceeded() {
-        return commitDeferred && state.uncommittedHeapBytes() > maxUncommittedBytes;
+        return commitDeferred && checkpointer.isBufferFull(state);
     }
 
     private boolean retryCommitIfRequested() {
@@ -250,17 +175,6 @@ public final class ApplyLoop implements EventLoop {
         return !commitDeferred;
     }
 
-    /**
-     * Flushes the state store. If the disk is full, the next start replays the entries from the
-     * log.
-     */
-    private void flushOnStop() {
-        try {
-            IoThread.await(state.commit(Durability.SYNC));
-        } catch (StorageException.NoSpaceException e) {
-            diskMonitor.onNoSpace(DiskSpaceMonitor.Component.STATE, e);
-        }
-    }
 
     private void compact(long applyNanos) {
         long pauseNanos =
@@ -279,7 +193,7 @@ public final class ApplyLoop implements EventLoop {
             compaction.reclaim(() -> commitDeferred = !checkpointer.commitLazily(state));
             progressed.lazySet(true);
             // By the end of the iteration, another compaction may be pending and defer the alarm.
-            checkMemory.run();
+            spaceAlarm.checkMemory();
         }
     }
 
@@ -293,10 +207,10 @@ public final class ApplyLoop implements EventLoop {
             switch (work) {
                 case Batch batch -> {
                     for (Entry entry : batch.entries) {
-                        if (hasFailed.getAsBoolean()) {
+                        if (failures.hasFailed()) {
                             return;
                         }
-                        apply(entry, changes);
+                        applier.apply(entry, changes, reclaimSpace);
                         bytes += entry.data().length;
                         commitIfLarge();
                         progressed.lazySet(true);
@@ -304,7 +218,10 @@ public final class ApplyLoop implements EventLoop {
                     entryCount += batch.entries.size();
                     responses.addAll(batch.responses);
                 }
-                case InstallSnapshot(ReceivedSnapshot snapshot) -> installSnapshot(snapshot);
+                case InstallSnapshot(ReceivedSnapshot snapshot) -> {
+applier.installSnapshot(snapshot);
+raft.post(new RaftEvent.SnapshotInstalled(state.applied()));
+}
                 case Signal.STOP -> stopping = true;
                 case Signal.RESUME_COMPACTION -> compactionPaused = false;
                 case Signal.RETRY_COMMIT -> commitDeferred = !checkpointer.retry(state);
@@ -313,17 +230,11 @@ public final class ApplyLoop implements EventLoop {
         if (entryCount > 0) {
             long applyNanos = nanoTime.getAsLong() - start;
             commitDeferred = !checkpointer.commit(state, entryCount, bytes, applyNanos);
-            publishApplied();
-            reportApplied(new RaftEvent.EntriesApplied(applied, changes, responses));
+            applier.publishApplied();
+            reportApplied(new RaftEvent.EntriesApplied(state.applied(), changes, responses));
         }
     }
 
-    private void publishApplied() {
-        LogPosition position = state.applied();
-        subscriber.onApplied(position.index(), state.revision());
-        applied = position;
-        authentication.onAppliedIndex(position.index());
-    }
 
     /**
      * Bounds the write batch within an iteration. A small entry can write much more than its own
@@ -331,7 +242,7 @@ public final class ApplyLoop implements EventLoop {
      * entries in one iteration.
      */
     private void commitIfLarge() {
-        if (!commitDeferred && state.uncommittedHeapBytes() > maxUncommittedBytes) {
+        if (!commitDeferred && checkpointer.isBufferFull(state)) {
             commitDeferred = !checkpointer.commitLazily(state);
         }
     }
@@ -355,179 +266,22 @@ public final class ApplyLoop implements EventLoop {
      */
     private void reportApplied(RaftEvent.EntriesApplied report) {
         if (report.changes().isEmpty()) {
-            completeProposals();
-            raftEventSink.accept(report);
+            applier.completeProposals();
+            raft.post(report);
         } else {
-            raftEventSink.accept(report);
-            completeProposals();
+            raft.post(report);
+            applier.completeProposals();
         }
     }
 
-    private void completeProposals() {
-        completions.forEach(this::complete);
-        completions.clear();
-    }
 
-    /**
-     * Replaces the state store with a snapshot. The snapshot includes all entries applied earlier
-     * in this iteration, because Raft never accepts a stale snapshot.
-     */
-    private void installSnapshot(ReceivedSnapshot snapshot) {
-        observer.setSnapshotInProgress(true);
-        long start = nanoTime.getAsLong();
-        state.installSnapshot(snapshot.installer());
-        observer.setSnapshotInProgress(false);
-        observer.onSnapshotApplied(nanoTime.getAsLong() - start);
-        authentication.onSnapshotInstalled();
-        publishApplied();
-        observer.onSnapshotApplied(state);
-        raftEventSink.accept(new RaftEvent.SnapshotInstalled(applied));
-    }
 
-    private void apply(Entry entry, List<ConfChange> changes) {
-        // A snapshot may already include this entry.
-        if (entry.index() <= state.applied().index()) {
-            return;
-        }
-        LogPosition position = new LogPosition(entry.index(), entry.term());
-        switch (entry.type()) {
-            case NORMAL -> applyRequest(entry, position);
-            case CONF_CHANGE, CONF_CHANGE_V2 -> {
-                CommandCodec.Request request = EntryDecoder.decode(entry, state);
-                if (request.hasEffect()) {
-                    changes.add(applyConfChange(entry, request.requireCommand(), position));
-                } else state.skip(position);
-            }
-        }
-    }
 
-    private void applyRequest(Entry entry, LogPosition position) {
-        PendingProposal proposal = findProposal(entry.data());
-        CommandCodec.Request request =
-                proposal != null
-                        ? new CommandCodec.Request(proposal.command(), proposal.caller())
-                        : EntryDecoder.decode(entry, state);
-        if (!request.hasEffect()) {
-            state.skip(position);
-            return;
-        }
-        if (EntryDecoder.isIncompatible(entry, request.requireCommand(), state)) {
-            state.skipIncompatible(position);
-            if (proposal != null) {
-                completions.add(new Completion(proposal, null, EtcdError.NOT_CAPABLE.exception()));
-            }
-            return;
-        }
-        Command command = effectiveCommand(entry, request, compatibility, proposal != null);
-        if (proposal != null && command != request.command() && command instanceof Command.Txn) {
-            // The transaction's reads became invalid after validation, and the other members apply
-            // it without them. Fail with TIMEOUT, the only error that indicates to the client that
-            // the outcome is unknown.
-            completions.add(new Completion(proposal, null, EtcdError.TIMEOUT.exception()));
-            proposal = null;
-        }
-        reclaimSpaceFor(command);
-        long start = nanoTime.getAsLong();
-        boolean withinQuota = quota.admits(command, state.uncommittedBytes());
-        try {
-            long inlineBytes = proposal == null ? 0 : INLINE_RESULT_BYTES;
-            Result result = state.apply(command, request.caller(), position, inlineBytes);
-            lessor.onApplied(command);
-            authentication.onApplied(command, result);
-            observer.onApplied(command, result, nanoTime.getAsLong() - start);
-            if (!withinQuota) {
-                onQuotaExceeded(proposal);
-            } else if (proposal != null) {
-                completions.add(new Completion(proposal, result, null));
-            }
-        } catch (EtcdException rejection) {
-            observer.onRejected(command, nanoTime.getAsLong() - start);
-            if (proposal != null) {
-                completions.add(new Completion(proposal, null, rejection));
-            }
-        }
-    }
 
-    /** Returns the pending proposal of this member with this data, or null. */
-    private @Nullable PendingProposal findProposal(byte[] data) {
-        try {
-            return proposals.find(CommandCodec.requestId(data), data);
-        } catch (InvalidProtocolBufferException e) {
-            return null;
-        }
-    }
 
-    /**
-     * Handles a command that exceeded the quota. It was applied, as on every other member, but its
-     * caller gets NO_SPACE once the attempt to raise the alarm has finished.
-     */
-    private void onQuotaExceeded(@Nullable PendingProposal proposal) {
-        observer.onQuotaExceeded(quota.maxBytes());
-        raiseQuotaAlarm
-                .get()
-                .whenComplete((raised, thrown) -> {
-                    if (proposal != null) {
-                        proposals.reject(proposal, EtcdError.NO_SPACE.exception());
-                    }
-                });
-    }
 
-    /**
-     * Returns the command as etcd would apply it; see {@link EtcdCompatibility#effectiveCommand}.
-     *
-     * @throws StorageException.CorruptionException if this release cannot reproduce etcd's
-     *     behaviour for the entry
-     */
-    static Command effectiveCommand(
-            Entry entry,
-            CommandCodec.Request request,
-            EtcdCompatibility compatibility,
-            boolean hasLocalCaller) {
-        try {
-            return compatibility.effectiveCommand(
-                    request.requireCommand(), request.caller(), hasLocalCaller);
-        } catch (UnsupportedEntryException e) {
-            throw EntryDecoder.unsupportedEntryError(entry, e);
-        }
-    }
 
-    private ConfChange applyConfChange(Entry entry, Command command, LogPosition position) {
-        ConfChange change = ConfChangeCodec.decode(entry);
-        PendingProposal proposal = proposals.find(change.id(), entry.data());
-        try {
-            Result result = state.apply(command, position);
-            observer.onMembershipChanged(command);
-            if (proposal != null) {
-                completions.add(new Completion(proposal, result, null));
-            }
-            return change;
-        } catch (EtcdException rejection) {
-            observer.onRejected(change, rejection);
-            if (proposal != null) {
-                completions.add(new Completion(proposal, null, rejection));
-            }
-            return change.asNoOp();
-        }
-    }
 
-    private void complete(Completion completion) {
-        if (completion.rejection != null) {
-            proposals.reject(completion.proposal, completion.rejection);
-        } else if (completion.proposal.command()
-                        instanceof Command.Compact(var compact) && compact.getPhysical()) {
-            // A physical compaction completes when the records are deleted, which may take longer
-            // than the request timeout.
-            if (!proposals.detach(completion.proposal)) return;
-            CompletableFuture<Result> future = completion.proposal.future();
-            state.kv().whenCompacted(compact.getRevision())
-                    .whenComplete((done, thrown) -> {
-                        if (thrown == null) future.complete(completion.result);
-                        else future.completeExceptionally(EtcdError.STOPPED.exception());
-                    });
-        } else {
-            proposals.complete(completion.proposal, requireNonNull(completion.result));
-        }
-    }
 
     /** Signals that the member stopped while a large command was waiting for disk space. */
     private static final class SpillAbortedException extends RuntimeException {
@@ -547,7 +301,5 @@ public final class ApplyLoop implements EventLoop {
         RETRY_COMMIT
     }
 
-    /** The outcome of a local proposal. Either the result or the rejection is null. */
-    private record Completion(
-            PendingProposal proposal, @Nullable Result result, @Nullable EtcdException rejection) {}
+    
 }

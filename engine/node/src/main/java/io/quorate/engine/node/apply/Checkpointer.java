@@ -7,6 +7,7 @@ import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.state.StateWriter;
+import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
@@ -52,6 +53,7 @@ public final class Checkpointer {
     private final long maxEntries;
     private final long checkpointBytes;
     private final long maxLogBytes;
+    private final long maxUncommittedBytes;
     private final LongSupplier logSizeBytes;
     private final LongSupplier nanoTime;
     private final NodeMetrics.CheckpointDurations checkpointMetrics;
@@ -71,6 +73,7 @@ public final class Checkpointer {
     /**
      * Creates a checkpointer.
      *
+     * @param maxUncommittedBytes the heap size of applied changes above which they are committed
      * @param logSizeBytes supplies the size of the log on disk
      * @param checkpointMetrics records the duration of each successful flush
      * @param onDurable receives the durable position, on any thread
@@ -78,7 +81,7 @@ public final class Checkpointer {
      * @param diskMonitor notified instead if the disk is full
      */
     public Checkpointer(
-            NodeConfig config,
+            NodeConfig config, long maxUncommittedBytes,
             LongSupplier logSizeBytes,
             LongSupplier nanoTime,
             NodeMetrics.CheckpointDurations checkpointMetrics,
@@ -94,6 +97,7 @@ public final class Checkpointer {
                                 config.memory().storageBytes() / STORAGE_BYTES_PER_ENTRY));
         this.checkpointBytes = config.checkpointBytes();
         this.maxLogBytes = config.maxLogBytes();
+        this.maxUncommittedBytes = maxUncommittedBytes;
         this.logSizeBytes = logSizeBytes;
         this.nanoTime = nanoTime;
         this.checkpointMetrics = checkpointMetrics;
@@ -142,6 +146,28 @@ public final class Checkpointer {
         onFlushed(position);
         onDurable.accept(position);
         return true;
+    }
+
+    /** Returns whether the uncommitted changes exceed their limit. */
+    boolean isBufferFull(StateWriter state) {
+        return state.uncommittedHeapBytes() > maxUncommittedBytes;
+    }
+
+    /** Tells the disk monitor how much room is left for uncommitted changes. */
+    void reportBufferSpace(StateWriter state) {
+        diskMonitor.setStateBufferBytes(maxUncommittedBytes - state.uncommittedHeapBytes());
+    }
+
+    /**
+     * Flushes the state store. If the disk is full, the next start replays the entries from the
+     * log.
+     */
+    void flushOnStop(StateWriter state) {
+        try {
+            IoThread.await(state.commit(Durability.SYNC));
+        } catch (StorageException.NoSpaceException e) {
+            diskMonitor.onNoSpace(DiskSpaceMonitor.Component.STATE, e);
+        }
     }
 
     private boolean commit(StateWriter state, boolean asCheckpoint) {

@@ -15,6 +15,7 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
+
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -104,7 +105,7 @@ public final class LogReplayer {
         }
         try {
             Command command =
-                    ApplyLoop.effectiveCommand(entry, request, new EtcdCompatibility(state), false);
+                    EntryApplier.effectiveCommand(entry, request, new EtcdCompatibility(state), false);
             state.apply(command, request.caller(), position, /* inlineBytes= */ 0);
         } catch (EtcdException e) {
             // The command was also rejected when it was first applied.

@@ -108,6 +108,10 @@ public final class StateMemoryLimit {
         warn("state exceeds its memory share; raising alarm");
     }
 
+    long shareBytes() {
+        return shareBytes;
+    }
+
     private void warn(String message) {
         LOG.log(
                 WARNING,

@@ -143,6 +143,11 @@ public final class IdentityGate {
                         || identity.listsAny(id -> id != memberId && !state.membership().isRemoved(id)));
     }
 
+    /** Returns the ID of this member. */
+    public long memberId() {
+        return memberId;
+    }
+
     /** Restarts the wait, if it is in progress, because an unknown peer has connected. */
     public void extendWait() {
         if (awaitsFormerPeers()) waitTicks.set(FOUNDER_WAIT.dividedBy(config.tick()));

@@ -1,35 +1,25 @@
 package io.quorate.engine.node.proposal;
 
-import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+import static io.quorate.engine.node.proposal.ProposalSubmitter.ANY_TERM;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.engine.node.apply.ApplyObserver;
-import io.quorate.engine.node.codec.CommandCodec;
-import io.quorate.engine.node.codec.MembershipChangeCodec;
-import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.maintenance.BackendQuota;
+import io.quorate.engine.node.maintenance.SpaceAlarm;
 import io.quorate.engine.node.maintenance.StateMemoryLimit;
-import io.quorate.engine.node.metrics.NodeMetrics;
-import io.quorate.engine.node.raft.PendingProposal;
-import io.quorate.engine.node.raft.PendingProposals;
 import io.quorate.engine.node.raft.ProposalRetries;
 import io.quorate.engine.node.raft.ProposalTimeline;
-import io.quorate.engine.node.raft.RaftEvent;
+import io.quorate.engine.node.raft.RaftInbox;
+import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
-import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.state.EtcdCompatibility;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.v2store.V2Command;
 
 import org.jspecify.annotations.Nullable;
 
@@ -38,21 +28,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
  * stopping, {@link ProposalValidator} rejects it, the disk is full, the quota or the memory for
- * state is exceeded, the backlog is too long, or the command is too large. Otherwise it is encoded,
- * registered and posted.
- *
- * <p>A proposal first reserves its memory, and waits if there is none; see {@link
- * ProposalThrottle}. Commands that an operator needs during an overload have their own pool, and
- * the member's own commands never wait.
+ * state is exceeded, the backlog is too long, or the command is too large. Otherwise it is passed to the {@link ProposalSubmitter}.
  *
  * <p>Thread-safe. Unless a proposal waits, all work is done on the caller's thread, without locks.
  * Only a put that keeps its value reads the key index, and so waits while a snapshot is installed.
@@ -63,79 +43,35 @@ public final class Proposer {
     /** Maximum number of entries that are committed but not yet applied. */
     private static final long MAX_APPLY_BACKLOG = 5000;
 
-    /** The heap size of a pending proposal and its futures, without the data. */
-    private static final int PROPOSAL_OVERHEAD_BYTES = 384;
 
     private static final int MAX_ALARMS = 1024;
 
-    private static final long ANY_TERM = 0;
+    
 
-    private final long memberId;
+    private final ReplicaState replica;
     private final StateReader state;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
     private final DiskSpaceMonitor diskMonitor;
-    private final RequestIdGenerator requestIds;
-    private final int maxRequestBytes;
-    private final long timeoutNanos;
-    private final LongSupplier applyBacklog;
-    private final Supplier<CompletableFuture<Void>> readBarrier;
-    private final PendingProposals pendingProposals;
-    private final ProposalThrottle writeThrottle;
-    private final ProposalThrottle priorityThrottle;
-    private final Consumer<RaftEvent> raftEventSink;
-    private final NodeMetrics metrics;
-    private final LongSupplier nanoTime;
-    private final BooleanSupplier isStopping;
-    private final AtomicBoolean quotaAlarmInFlight = new AtomicBoolean();
+    private final RaftInbox inbox;
+    private final ProposalSubmitter submitter;
+    private final SpaceAlarm spaceAlarm;
     private final Set<String> loggedIncompatibilities = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Creates a proposer.
-     *
-     * @param applyBacklog supplies the number of committed but unapplied entries
-     * @param readBarrier completes when this member has applied all committed entries
-     * @param pendingProposals tracks the proposals in flight
-     * @param raftEventSink receives the admitted proposals
-     * @param isStopping whether the member is stopping
-     */
-    public Proposer(
-            long memberId,
-            NodeConfig config,
-            RaftMemory memory,
-            StateReader state,
-            BackendQuota quota,
-            StateMemoryLimit stateMemory,
-            DiskSpaceMonitor diskMonitor,
-            RequestIdGenerator requestIds,
-            LongSupplier applyBacklog,
-            Supplier<CompletableFuture<Void>> readBarrier,
-            PendingProposals pendingProposals,
-            Consumer<RaftEvent> raftEventSink,
-            NodeMetrics metrics,
-            LongSupplier nanoTime,
-            BooleanSupplier isStopping) {
-        this.memberId = memberId;
+    public Proposer(StateReader state, ReplicaState replica, BackendQuota quota, StateMemoryLimit stateMemory, DiskSpaceMonitor diskMonitor, RaftInbox inbox, ProposalSubmitter submitter) {
         this.state = state;
+        this.replica = replica;
         this.quota = quota;
         this.stateMemory = stateMemory;
         this.diskMonitor = diskMonitor;
-        this.requestIds = requestIds;
-        this.maxRequestBytes = config.get(MAX_REQUEST_BYTES);
-        this.timeoutNanos = config.requestTimeout().toNanos();
-        this.applyBacklog = applyBacklog;
-        this.readBarrier = readBarrier;
-        this.pendingProposals = pendingProposals;
-        this.raftEventSink = raftEventSink;
-        this.metrics = metrics;
-        this.nanoTime = nanoTime;
-        this.isStopping = isStopping;
-        long maxWaitingBytes = memory.waitingProposalBytes();
-        this.writeThrottle =
-                new ProposalThrottle(memory.proposals(), maxWaitingBytes, timeoutNanos, nanoTime);
-        this.priorityThrottle =
-                new ProposalThrottle(
-                        memory.priorityProposals(), maxWaitingBytes / 4, timeoutNanos, nanoTime);
+        this.inbox = inbox;
+        this.submitter = submitter;
+        this.spaceAlarm = new SpaceAlarm(state, replica, quota, stateMemory, this::proposeIdempotent);
+    }
+
+    /** Returns this member's NOSPACE alarm, which is proposed through this proposer. */
+    public SpaceAlarm spaceAlarm() {
+        return spaceAlarm;
     }
 
     /** Proposes a command without credentials. */
@@ -182,7 +118,7 @@ public final class Proposer {
             long term,
             boolean idempotent,
             @Nullable ProposalTimeline timeline) {
-        if (isStopping.getAsBoolean()) {
+        if (inbox.isStopping()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
         try {
@@ -224,11 +160,10 @@ public final class Proposer {
             if (fitsQuota && compacting) {
                 return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
             }
-            if (caughtUp || state.alarms().contains(new Alarm(memberId, Alarm.NOSPACE))) {
-                return rejectAfter(fitsQuota ? raiseMemoryAlarm() : raiseQuotaAlarm());
+            if (caughtUp || spaceAlarm.isActive()) {
+                return rejectAfter(fitsQuota ? spaceAlarm.raiseForMemory() : spaceAlarm.raiseForQuota());
             }
-            return readBarrier
-                    .get()
+            return inbox.readBarrier()
                     .thenCompose(_ ->
                             admitAndPost(
                                     command, quotaCost, caller, term, idempotent, timeline, true));
@@ -236,12 +171,12 @@ public final class Proposer {
         if (isExcessAlarm(command)) {
             return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
         }
-        if (!hasPriority(command) && applyBacklog.getAsLong() > MAX_APPLY_BACKLOG) {
+        if (!ProposalSubmitter.hasPriority(command) && replica.applyBacklog() > MAX_APPLY_BACKLOG) {
             return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         return state.protocol().isEtcdCompatible()
                 ? postInMixedCluster(command, caller, term, idempotent, timeline)
-                : encodeAndPost(
+                : submitter.submit(
                         command,
                         caller,
                         term,
@@ -256,15 +191,6 @@ public final class Proposer {
                 && !DeletionLimit.admits(command, state, bufferBytes.getAsLong());
     }
 
-    /** Returns false for the commands that make up the bulk of the write load. */
-    private static boolean hasPriority(Command command) {
-        return switch (command) {
-            case Command.Put _, Command.Txn _ -> false;
-            case Command.V2Write(V2Command change) ->
-                    change instanceof V2Command.Delete || change instanceof V2Command.Expire;
-            default -> true;
-        };
-    }
 
     /** Fails with NO_SPACE once the attempt to raise the alarm has finished. */
     private static CompletableFuture<Result> rejectAfter(CompletableFuture<?> alarm) {
@@ -302,7 +228,7 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.NOT_CAPABLE.exception());
         }
         try {
-            return encodeAndPost(
+            return submitter.submit(
                     command,
                     compatibility.checkBeforeProposal(command, caller),
                     term,
@@ -314,137 +240,15 @@ public final class Proposer {
         }
     }
 
-    private CompletableFuture<Result> encodeAndPost(
-            Command command,
-            Caller caller,
-            long term,
-            boolean idempotent,
-            @Nullable ProposalTimeline timeline,
-            boolean nativeOnly) {
-        long id = requestIds.next();
-        byte[] data = encode(id, command, caller, nativeOnly);
-        if (data.length > maxRequestBytes) {
-            return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
-        }
-        ProposalThrottle throttle = throttleFor(command);
-        long bytes = heapBytes(data);
-        if (term != ANY_TERM || idempotent) {
-            throttle.pool().forceAcquire(bytes);
-        } else if (!throttle.pool().tryAcquire(bytes)) {
-            // Encode again afterwards, so that a waiting proposal holds no second copy.
-            return throttle.acquire(bytes)
-                    .thenCompose(admitted ->
-                            post(
-                                    id,
-                                    command,
-                                    caller,
-                                    encode(id, command, caller, nativeOnly),
-                                    term,
-                                    idempotent,
-                                    timeline));
-        }
-        return post(id, command, caller, data, term, idempotent, timeline);
-    }
 
-    private static byte[] encode(long id, Command command, Caller caller, boolean nativeOnly) {
-        if (MembershipChangeCodec.isMembershipChange(command)) {
-            return ConfChangeCodec.encode(MembershipChangeCodec.toConfChange(id, command));
-        }
-        byte[] data = CommandCodec.encode(id, command, caller);
-        return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.NATIVE) : data;
-    }
 
-    private ProposalThrottle throttleFor(Command command) {
-        return hasPriority(command) ? priorityThrottle : writeThrottle;
-    }
 
-    private static long heapBytes(byte[] data) {
-        return PROPOSAL_OVERHEAD_BYTES + (long) data.length;
-    }
 
-    /** Posts a proposal whose memory is reserved, and releases the memory when it completes. */
-    private CompletableFuture<Result> post(
-            long id,
-            Command command,
-            Caller caller,
-            byte[] data,
-            long term,
-            boolean idempotent,
-            @Nullable ProposalTimeline timeline) {
-        long deadline = nanoTime.getAsLong() + timeoutNanos;
-        var proposal =
-                new PendingProposal(
-                        id,
-                        command,
-                        caller,
-                        data,
-                        deadline,
-                        term,
-                        idempotent,
-                        new CompletableFuture<>());
-        if (timeline != null) proposal = proposal.withTimeline(timeline);
-        recordLatencyOnCompletion(proposal);
-        MemoryPool pool = throttleFor(command).pool();
-        long bytes = heapBytes(data);
-        var unused = proposal.future().whenComplete((result, thrown) -> pool.release(bytes));
-        if (pendingProposals.add(proposal)) {
-            raftEventSink.accept(new RaftEvent.Propose(proposal));
-        }
-        return proposal.future();
-    }
 
-    /** Records the request latency. As in etcd, membership changes are excluded. */
-    private void recordLatencyOnCompletion(PendingProposal proposal) {
-        if (MembershipChangeCodec.isMembershipChange(proposal.command())) {
-            return;
-        }
-        String type = ApplyObserver.operationName(proposal.command());
-        long start = nanoTime.getAsLong();
-        var unused =
-                proposal.future()
-                        .whenComplete((result, thrown) ->
-                                metrics.recordRequest(
-                                        type, thrown == null, nanoTime.getAsLong() - start));
-    }
 
-    /**
-     * Proposes this member's NOSPACE alarm unless it is active or already being proposed. The
-     * future completes when the attempt has succeeded or failed.
-     */
-    public CompletableFuture<?> raiseQuotaAlarm() {
-        return raiseNoSpaceAlarm(() -> {});
-    }
 
-    /** Like {@link #raiseQuotaAlarm}, for a state that exceeds its share of the memory. */
-    public CompletableFuture<?> raiseMemoryAlarm() {
-        return raiseNoSpaceAlarm(stateMemory::logAlarm);
-    }
 
-    private CompletableFuture<?> raiseNoSpaceAlarm(Runnable logCause) {
-        Alarm alarm = new Alarm(memberId, Alarm.NOSPACE);
-        if (state.alarms().contains(alarm) || !quotaAlarmInFlight.compareAndSet(false, true)) {
-            return CompletableFuture.completedFuture(null);
-        }
-        logCause.run();
-        return proposeIdempotent(new Command.RaiseAlarm(alarm))
-                .whenComplete((raised, thrown) -> quotaAlarmInFlight.set(false));
-    }
 
-    /** Rejects the proposals that have waited too long for memory. Called at each Raft tick. */
-    public void tick() {
-        writeThrottle.tick();
-        priorityThrottle.tick();
-    }
 
-    /** Returns the number of proposals in flight. */
-    public int pendingCount() {
-        return pendingProposals.count();
-    }
 
-    /** Fails all pending and future proposals with STOPPED. */
-    public void close() {
-        writeThrottle.close();
-        priorityThrottle.close();
-        pendingProposals.close();
-    }
 }

@@ -22,7 +22,7 @@ public final class LeadershipTransfer {
     private final long memberId;
     private final Duration timeout;
     private final ReconfigValidator reconfigValidator;
-    private final RaftLoop raftLoop;
+    private final ReplicaState replica;
     private final RaftInbox inbox;
     private final LongSupplier nanoTime;
 
@@ -30,13 +30,13 @@ public final class LeadershipTransfer {
             long memberId,
             Duration timeout,
             ReconfigValidator reconfigValidator,
-            RaftLoop raftLoop,
+            ReplicaState replica,
             RaftInbox inbox,
             LongSupplier nanoTime) {
         this.memberId = memberId;
         this.timeout = timeout;
         this.reconfigValidator = reconfigValidator;
-        this.raftLoop = raftLoop;
+        this.replica = replica;
         this.inbox = inbox;
         this.nanoTime = nanoTime;
     }
@@ -107,6 +107,6 @@ public final class LeadershipTransfer {
     }
 
     private boolean isLeader() {
-        return raftLoop.view().leader() == memberId;
+        return replica.leader() == memberId;
     }
 }

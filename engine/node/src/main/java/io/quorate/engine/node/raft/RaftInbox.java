@@ -1,5 +1,7 @@
 package io.quorate.engine.node.raft;
 
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.raft.RaftStatus;
@@ -15,30 +17,39 @@ import java.util.function.LongSupplier;
  * posting, and fails a request that the loop may have missed. Thread-safe.
  */
 public final class RaftInbox {
-    private final Mailbox<RaftEvent> mailbox;
+    // The loop drains the mailbox, releases the memory of the messages in it, and compares the
+    // deadlines of its requests with this clock.
+    final Mailbox<RaftEvent> mailbox = new Mailbox<>();
+    final RaftMemory memory;
+    final LongSupplier nanoTime;
+
     private final InboundThrottle throttle;
-    private final LongSupplier nanoTime;
+    
     private final long timeoutNanos;
     private final BooleanSupplier isStopping;
 
     /**
      * Creates an inbox.
      *
-     * @param mailbox the mailbox of the Raft loop
-     * @param timeoutNanos the timeout of a read barrier
+     * @param memory accounts for the messages from peers
      * @param isStopping whether the member is stopping
      */
-    public RaftInbox(
-            Mailbox<RaftEvent> mailbox,
-            InboundThrottle throttle,
-            LongSupplier nanoTime,
-            long timeoutNanos,
-            BooleanSupplier isStopping) {
-        this.mailbox = mailbox;
-        this.throttle = throttle;
+    public RaftInbox(NodeConfig config, RaftMemory memory, LongSupplier nanoTime, BooleanSupplier isStopping) {
+        this.memory = memory;
+        this.throttle = new InboundThrottle(memory, config.electionTimeout().dividedBy(4));
         this.nanoTime = nanoTime;
-        this.timeoutNanos = timeoutNanos;
+        this.timeoutNanos = config.requestTimeout().toNanos();
         this.isStopping = isStopping;
+    }
+
+    /** Posts an event for which nothing waits, or whose sender handles shutdown itself. */
+    public void post(RaftEvent event) {
+        mailbox.post(event);
+    }
+
+    /** Returns whether the member is stopping, so that a new request would fail with STOPPED. */
+    public boolean isStopping() {
+        return isStopping.getAsBoolean();
     }
 
     /** Returns a future that completes when a local read is linearizable. */

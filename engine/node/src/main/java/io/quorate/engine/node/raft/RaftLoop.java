@@ -3,16 +3,11 @@ package io.quorate.engine.node.raft;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.RaftMemory;
-import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
-import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
-import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.LogWriteQueue;
-import io.quorate.engine.node.storage.RaftLogStorage;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RaftRole;
 import io.quorate.engine.raft.RawNode;
@@ -21,11 +16,9 @@ import io.quorate.engine.raft.SoftState;
 import io.quorate.engine.raft.confchange.ConfChange;
 import io.quorate.engine.raft.protocol.ConfState;
 import io.quorate.engine.raft.protocol.Entry;
-import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.LogPosition;
 
@@ -33,7 +26,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
@@ -56,122 +48,66 @@ import java.util.function.LongSupplier;
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-    /** Maximum payload of one batch. A batch always takes at least one entry. */
-    private static final long MAX_BATCH_BYTES = 8 << 20;
 
-    /** The same for a batch that is forwarded, which must fit in the leader's receive limit. */
-    private static final long MAX_FORWARDED_BATCH_BYTES = 2 << 20;
 
     /** Limits the writes and responses that peers can queue behind a stalled or full disk. */
     private static final int MAX_WRITE_BACKLOG = 1 << 14;
 
     private final Mailbox<RaftEvent> mailbox;
+    private final RaftMemory memory;
+    private final LongSupplier nanoTime;
     private final Deque<RaftEvent> events = new ArrayDeque<>();
     private final AtomicBoolean tickPosted = new AtomicBoolean();
-    private final long memberId;
     private final RawNode raft;
-    private final RaftLogStorage storage;
-    private final ReadIndexQueue reads;
-    private final PendingProposals proposals;
-    private final NodeMetrics metrics;
-    private final PeerSender peers;
-    private final HeartbeatDelayDetector heartbeatDetector;
-    private final StallDetector stallDetector;
-    private final LongSupplier nanoTime;
-    private final Callbacks callbacks;
-    private final LogCompactor compactor;
-    private final Deque<PendingProposal> waitingProposals = new ArrayDeque<>();
-    private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
-    private final ForwardedProposalBuffer forwardedProposals;
-    private final ProposalPacer pacer;
-    private final ProposalRetries retries;
-    private final TimelineRecorder timelines = new TimelineRecorder();
+    private final ReplicaState replica;
+    private final LogWriter log;
     private final LogWriteQueue writes;
-    private final RaftMemory memory;
-    private final long initialCommit;
-    private final OutgoingSnapshots snapshots;
     private final SnapshotApplier snapshotApplier;
+    private final ProposalQueue proposals;
+    private final ReadIndexQueue reads;
+    private final PeerOutbox peers;
+    private final StallDetector stallDetector;
+    private final Callbacks callbacks;
+    private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
+    private final long initialCommit;
+
     // The part of the log buffer that the messages stepped in this iteration have reserved.
     private long steppedBytes;
-    private int snapshotsInFlight;
-    private boolean proposalsPaused;
+
     // Whether the request of the read-index round in flight has not been sent to the current
     // leader.
     private boolean readIndexNeedsResend;
     private boolean mayCampaign = true;
     private long leaderReadyTerm;
     private boolean stopping;
-    private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
-    private volatile long leaderContactAt;
-    // The last term whose leader was known, and the time from which it may revoke leases.
-    private long leaderTerm;
-    private long revocationsAllowedAt;
+
+    /** The position that Raft knows to be applied, which may trail {@link ReplicaState#applied}. */
     private LogPosition applied;
-    private volatile View view;
 
     /**
      * Creates the loop.
      *
-     * @param mailbox the source of events
+     * @param inbox the source of events
      * @param raft a new node from which no Ready has been taken
-     * @param conf the initial configuration
-     * @param applied the position of the state store
-     * @param memory accounts for messages from peers, and for entries that are not durable yet
-     * @param diskMonitor notified when the log runs out of space
-     * @param compactor compacts the log after checkpoints
      */
-    public RaftLoop(
-            Mailbox<RaftEvent> mailbox,
-            long memberId,
-            RawNode raft,
-            ConfState conf,
-            LogPosition applied,
-            RaftLogStorage storage,
-            RaftMemory memory,
-            DiskSpaceMonitor diskMonitor,
-            LogCompactor compactor,
-            ReadIndexQueue reads,
-            PendingProposals proposals,
-            ForwardedProposalBuffer forwardedProposals,
-            ProposalPacer pacer,
-            ProposalRetries retries,
-            NodeMetrics metrics,
-            OutgoingSnapshots snapshots,
-            PeerSender peers,
-            HeartbeatDelayDetector heartbeatDetector,
-            StallDetector stallDetector,
-            LongSupplier nanoTime,
-            Callbacks callbacks) {
-        this.mailbox = mailbox;
-        this.memberId = memberId;
+    public RaftLoop(RaftInbox inbox, RawNode raft, ReplicaState replica, LogWriter log, ProposalQueue proposals, ReadIndexQueue reads, PeerOutbox peers, StallDetector stallDetector, Callbacks callbacks) {
+        this.mailbox = inbox.mailbox;
+        this.memory = inbox.memory;
+        this.nanoTime = inbox.nanoTime;
         this.raft = raft;
-        this.applied = applied;
-        this.storage = storage;
-        this.writes =
-                new LogWriteQueue(
-                        storage,
-                        memory.logBuffer(),
-                        diskMonitor,
-                        () -> mailbox.post(RaftEvent.Signal.WRITE_COMPLETED));
-        this.snapshotApplier =
-                new SnapshotApplier(storage, diskMonitor, writes, callbacks::install);
-        this.memory = memory;
-        this.compactor = compactor;
-        this.reads = reads;
+        this.replica = replica;
+        this.applied = replica.applied();
+        this.log = log;
+        this.writes = log.writes;
+        this.snapshotApplier = log.snapshotApplier;
         this.proposals = proposals;
-        this.forwardedProposals = forwardedProposals;
-        this.pacer = pacer;
-        this.retries = retries;
-        this.metrics = metrics;
-        this.snapshots = snapshots;
+        this.reads = reads;
         this.peers = peers;
-        this.heartbeatDetector = heartbeatDetector;
         this.stallDetector = stallDetector;
-        this.nanoTime = nanoTime;
         this.callbacks = callbacks;
         HardState initialHardState = raft.status().hardState();
         this.initialCommit = initialHardState.commit();
-        this.view = new View(0, false, initialHardState.term(), initialHardState.commit(), conf);
+        replica.setHardState(initialHardState);
         campaignIfSoleVoter();
     }
 
@@ -180,13 +116,7 @@ public final class RaftLoop implements EventLoop {
         /** Applies committed entries that are durable locally. */
         void apply(List<Entry> entries, List<Message> responses);
 
-        /**
-         * Returns the index that is visible to reads, which may be ahead of Raft's applied index.
-         */
-        long appliedIndex();
 
-        /** Installs a snapshot after all entries passed to {@link #apply}. */
-        void install(ReceivedSnapshot snapshot);
 
         /** Called when this member is the leader and has applied all entries of earlier terms. */
         void onLeaderReady(long term);
@@ -197,8 +127,6 @@ public final class RaftLoop implements EventLoop {
         /** Called with the entries that this member appends as the leader, before it sends them. */
         void onLeaderAppend(List<Entry> entries);
 
-        /** Returns how long a deposed leader may renew leases after an election, at most. */
-        long revocationDelayNanos();
 
         /** Posts {@link RaftEvent.Signal#CAMPAIGN_EARLY} after the delay for a rank. */
         void scheduleEarlyCampaign(int rank);
@@ -206,42 +134,15 @@ public final class RaftLoop implements EventLoop {
         /** Called after membership changes were applied. */
         void onMembershipChanged();
 
-        /** Returns the error for a proposal with this deadline that has timed out. */
-        EtcdError timeoutError(long deadline);
 
         /** Called with the error that terminated the loop. */
         void onFailure(Throwable cause);
     }
 
-    /**
-     * An immutable view of the Raft state for other threads.
-     *
-     * @param leader the ID of the leader, or 0 if none is known
-     * @param isLeader whether this member is the leader
-     */
-    public record View(long leader, boolean isLeader, long term, long commit, ConfState conf) {}
 
-    public View view() {
-        return view;
-    }
 
-    /** Returns the monotonic time at which this member last saw a new leader. */
-    public OptionalLong leaderChangedAt() {
-        return leaderChangedAt;
-    }
 
-    /**
-     * Returns whether this member has recently heard from its leader or, as the leader, from a
-     * peer. Thread-safe.
-     */
-    public boolean hadLeaderContactWithin(long nanos) {
-        return leaderChangedAt.isPresent() && nanoTime.getAsLong() - leaderContactAt < nanos;
-    }
 
-    /** Posts an event. Thread-safe. */
-    public void post(RaftEvent event) {
-        mailbox.post(event);
-    }
 
     /** Posts a tick, unless the previous one is still queued. Thread-safe. */
     public void tick() {
@@ -289,11 +190,7 @@ public final class RaftLoop implements EventLoop {
             if (!stopping) {
                 return true;
             }
-            // The log may still predate an installed snapshot, which the next start must be able to
-            // detect.
-            if (!snapshotApplier.ownsLog()) {
-                storage.saveCommit();
-            }
+            log.saveCommit();
         } catch (Throwable t) {
             callbacks.onFailure(t);
         }
@@ -319,17 +216,14 @@ public final class RaftLoop implements EventLoop {
             }
         }
         snapshotApplier.close();
-        snapshots.close();
+        peers.close();
         transfers.forEach(PendingLeaderTransfer::abort);
         reads.close();
     }
 
     private void handle(RaftEvent event) throws ProposalDroppedException {
         switch (event) {
-            case RaftEvent.Propose(PendingProposal proposal) -> {
-                waitingProposals.add(proposal);
-                pacer.addLocal(proposal.data().length);
-            }
+            case RaftEvent.Propose(PendingProposal proposal) -> proposals.addLocal(proposal);
             case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
             case RaftEvent.Step step -> {
                 steppedBytes += step.heapBytes();
@@ -340,7 +234,7 @@ public final class RaftLoop implements EventLoop {
                     onSnapshotReceived(snapshot);
             case RaftEvent.SnapshotInstalled(LogPosition position) -> onSnapshotInstalled(position);
             case RaftEvent.SnapshotSent(long to, boolean received) -> {
-                if (--snapshotsInFlight == 0) snapshots.onAllSent();
+                peers.onSnapshotSent();
                 raft.reportSnapshot(to, received);
             }
             case RaftEvent.Unreachable(long peer) -> raft.reportUnreachable(peer);
@@ -353,12 +247,9 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.GetStatus(var future) -> future.complete(raft.status());
             case RaftEvent.EntriesApplied appliedEvent -> onEntriesApplied(appliedEvent);
             // Do not compact while a snapshot is being sent, because its receiver needs the
-            // following entries, or while one is being installed, because the state store is then
-            // ahead of the log.
+            // following entries.
             case RaftEvent.Checkpointed(LogPosition position) -> {
-                if (snapshotsInFlight == 0 && !snapshotApplier.ownsLog()) {
-                    compactor.compact(storage, position, writes.isDiskFull());
-                }
+                if (!peers.isSendingSnapshot()) log.compact(position);
             }
             case RaftEvent.Signal.TICK -> handleTick();
             // These only wake the loop; every iteration checks the writes and the proposals.
@@ -368,22 +259,19 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void stepPeerMessage(Message message) {
-        if (view.isLeader || message.from() == view.leader) leaderContactAt = nanoTime.getAsLong();
+        if (replica.isLeader() || message.from() == replica.leader()) replica.onLeaderContact();
         if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
         }
-        if (message.type() == MessageType.PROP && view.isLeader) pacer.addForwarded(message);
-        else stepOrBuffer(message);
+        if (message.type() == MessageType.PROP && replica.isLeader()) proposals.addForwarded(message);
+        else if (!step(message)) proposals.addDropped(message);
     }
 
-    private void stepOrBuffer(Message message) {
-        if (!step(message)) forwardedProposals.add(message);
-    }
 
     /** Returns whether a message may cause a log write, or a response that must follow one. */
     private boolean mayWaitForLog(Message message) {
-        return message.term() != 0 && message.term() != view.term
+        return message.term() != 0 && message.term() != replica.term()
                 || message.type() == MessageType.VOTE
                 || message.type() == MessageType.PRE_VOTE
                 || RaftEvent.Step.writesLog(message);
@@ -409,21 +297,10 @@ public final class RaftLoop implements EventLoop {
         if (!peers.awaitsFormerPeers()) raft.tick();
         campaignIfSoleVoter();
         long now = nanoTime.getAsLong();
-        proposals.expire(now, callbacks::timeoutError);
-        proposals.expireTermsBefore(applied.term());
-        waitingProposals.addAll(retries.tick(applied.term()));
-        waitingProposals.removeIf(proposal -> !proposals.isPending(proposal));
-        forwardedProposals.tick();
-        // Retry here too, because a failed leadership transfer ends without the leader change that
-        // normally triggers a retry.
-        if (view.isLeader) {
-            forwardedProposals.retry(this::step);
-        }
-        snapshots.tick();
+        proposals.tick(now, applied.term(), this::step);
+        peers.tick();
         reads.tick(raft, now);
         transfers.removeIf(transfer -> transfer.failIfExpired(now));
-        proposalsPaused = false;
-        pacer.stopWaiting();
         writes.tick();
         if (writes.isEmpty()) stallDetector.onLogProgress();
         stallDetector.tick(raft, now, !snapshotApplier.isIdle());
@@ -435,7 +312,7 @@ public final class RaftLoop implements EventLoop {
      * measures the time since that leader's last message.
      */
     private void handleAdvanceTicks(int ticks) {
-        for (int i = 0; i < ticks && view.leader == 0 && !peers.awaitsFormerPeers(); i++) {
+        for (int i = 0; i < ticks && replica.leader() == 0 && !peers.awaitsFormerPeers(); i++) {
             raft.tick();
         }
     }
@@ -454,31 +331,27 @@ public final class RaftLoop implements EventLoop {
             raft.step(response);
         }
         setApplied(appliedEvent.position());
-        storage.applied(applied.index());
+        log.onApplied(applied.index());
         // A restart must not fall back to the previous configuration: its majority may include a
         // member that has just been removed and is about to exit.
-        if (!appliedEvent.changes().isEmpty() && !snapshotApplier.ownsLog()) {
-            storage.saveCommit();
-        }
+        if (!appliedEvent.changes().isEmpty()) log.saveCommit();
         reads.onApplied(applied.index());
         campaignIfSoleVoter();
         // Once a leader has applied an entry of its own term, it has applied all earlier entries.
-        if (view.isLeader && leaderReadyTerm != view.term && applied.term() == view.term) {
-            leaderReadyTerm = view.term;
-            callbacks.onLeaderReady(view.term);
+        if (replica.isLeader() && leaderReadyTerm != replica.term() && applied.term() == replica.term()) {
+            leaderReadyTerm = replica.term();
+            callbacks.onLeaderReady(replica.term());
         }
     }
 
     private void setApplied(LogPosition position) {
-        if (position.term() > applied.term()) {
-            proposals.takeLost(position.term()).reversed().forEach(waitingProposals::addFirst);
-        }
+        if (position.term() > applied.term()) proposals.onTermApplied(position.term());
         applied = position;
     }
 
     private void applyConfChange(ConfChange change) {
         ConfState conf = raft.applyConfChange(change);
-        view = new View(view.leader, view.isLeader, view.term, view.commit, conf);
+        replica.setConf(conf);
     }
 
     /**
@@ -486,9 +359,9 @@ public final class RaftLoop implements EventLoop {
      * configuration.
      */
     private void campaignIfSoleVoter() {
-        boolean soleVoter = view.conf.voters().equals(List.of(memberId));
+        
         if (mayCampaign
-                && soleVoter
+                && replica.isSoleVoter()
                 && applied.index() >= initialCommit
                 && !peers.awaitsFormerPeers()) {
             mayCampaign = false;
@@ -497,7 +370,7 @@ public final class RaftLoop implements EventLoop {
     }
 
     private void startLeaderTransfer(PendingLeaderTransfer transfer) {
-        if (!transfer.completeIfLeader(view.leader)) {
+        if (!transfer.completeIfLeader(replica.leader())) {
             transfers.add(transfer);
             raft.transferLeader(transfer.target());
         }
@@ -513,7 +386,7 @@ public final class RaftLoop implements EventLoop {
             }
             writesCompleted = finishWrites();
             // A follower's proposals share the socket write of its acknowledgment.
-            if (writesCompleted && !view.isLeader) pacer.stopWaiting();
+            if (writesCompleted && !replica.isLeader()) proposals.stopWaiting();
             // A confirmed ReadIndex round lets the reads that arrived meanwhile start the next one.
         } while (writesCompleted || reads.canStart() || mayResendRead());
     }
@@ -538,7 +411,7 @@ public final class RaftLoop implements EventLoop {
      * transport would drop a proposal, and its caller would wait for the request timeout.
      */
     private boolean canReachLeader() {
-        return view.isLeader || view.leader != 0 && peers.isConnected(view.leader);
+        return replica.isLeader() || replica.leader() != 0 && peers.isConnected(replica.leader());
     }
 
     /** Passes the waiting proposals, local and forwarded, to Raft if they are due. */
@@ -546,108 +419,38 @@ public final class RaftLoop implements EventLoop {
         // Local proposals must not wait for a log that others could keep busy forever: on a
         // follower the leader's appends, and on the leader the proposals that are forwarded.
         boolean waitsForLog =
-                view.isLeader
+                replica.isLeader()
                         && writes.hasPendingEntries()
-                        && (writes.isDiskFull() || !pacer.hasForwarded());
-        boolean hasLocal =
-                !waitingProposals.isEmpty() && !waitsForLog && !proposalsPaused && canReachLeader();
-        if (!hasLocal && !pacer.hasForwarded()) return;
-        long lastIndex = raft.lastIndex();
-        if (!pacer.isDue(raft.commitIndex(), lastIndex)) return;
-        for (Message proposal : pacer.startRound(lastIndex)) stepOrBuffer(proposal);
-        if (hasLocal) proposeLocal();
-        if (view.isLeader && raft.lastIndex() == lastIndex) pacer.stopWaiting();
+                        && (writes.isDiskFull() || !proposals.hasForwarded());
+        boolean hasLocal = proposals.hasLocal() && !waitsForLog && canReachLeader();
+        if (hasLocal || proposals.hasForwarded()) proposals.startRound(raft, hasLocal, this::step);
     }
 
-    private void proposeLocal() {
-        List<Entry> entries = new ArrayList<>(waitingProposals.size());
-        List<PendingProposal> batch = new ArrayList<>(waitingProposals.size());
-        long bytes = 0;
-        long maxBytes = view.isLeader ? MAX_BATCH_BYTES : MAX_FORWARDED_BATCH_BYTES;
-        while (!waitingProposals.isEmpty() && (bytes < maxBytes || batch.isEmpty())) {
-            PendingProposal proposal = waitingProposals.poll();
-            // Skip proposals that have already timed out.
-            if (!proposals.isPending(proposal)) {
-                continue;
-            }
-            if (proposal.term() != 0 && !raft.isLeaderOf(proposal.term())) {
-                proposals.fail(proposal, EtcdError.NOT_LEADER);
-            } else if (proposal.command() instanceof Command.LeaseRevoke && !mayRevokeLeases()) {
-                retries.postpone(proposal);
-            } else {
-                batch.add(proposal);
-                EntryType type =
-                        MembershipChangeCodec.isMembershipChange(proposal.command())
-                                ? EntryType.CONF_CHANGE
-                                : EntryType.NORMAL;
-                entries.add(new Entry(0, 0, type, proposal.data()));
-                bytes += proposal.data().length;
-            }
-        }
-        if (entries.isEmpty()) {
-            return;
-        }
-        try {
-            long term = raft.proposeInCurrentTerm(entries);
-            batch.forEach(proposal -> retries.onSubmitted(proposal, term, !view.isLeader));
-            timelines.onSubmitted(batch, !view.isLeader);
-        } catch (ProposalDroppedException e) {
-            // Nothing was appended, so retry at the next tick.
-            batch.reversed().forEach(waitingProposals::addFirst);
-            proposalsPaused = true;
-        }
-    }
 
-    /** Returns whether the leaders of earlier terms have certainly stopped renewing leases. */
-    private boolean mayRevokeLeases() {
-        return raft.term() == leaderTerm && nanoTime.getAsLong() - revocationsAllowedAt >= 0;
-    }
 
-    /** Starts the revocation delay. A member that starts as the only voter deposes no leader. */
-    private void onLeaderOfNewTerm() {
-        boolean startsAlone = leaderTerm == 0 && view.conf.voters().equals(List.of(memberId));
-        leaderTerm = view.term;
-        leaderContactAt = nanoTime.getAsLong();
-        revocationsAllowedAt =
-                leaderContactAt + (startsAlone ? 0 : callbacks.revocationDelayNanos());
-    }
 
     private void handleReady(Ready ready) {
-        timelines.onReady(ready);
+        proposals.timelines().onReady(ready);
         if (ready.softState() != null) {
             onSoftStateChanged(ready.softState());
         }
         if (ready.hardState() != null) {
-            HardState hardState = ready.hardState();
-            view =
-                    new View(
-                            view.leader,
-                            view.isLeader,
-                            hardState.term(),
-                            hardState.commit(),
-                            view.conf);
+            replica.setHardState(ready.hardState());
         }
-        if (view.leader != 0 && view.term != leaderTerm) onLeaderOfNewTerm();
-        if (view.isLeader) callbacks.onLeaderAppend(ready.entries());
+        if (replica.leader() != 0 ) proposals.onLeaderKnown();
+        if (replica.isLeader()) callbacks.onLeaderAppend(ready.entries());
         for (var read : ready.readStates()) {
-            reads.confirm(read, callbacks.appliedIndex(), nanoTime.getAsLong());
+            reads.confirm(read, replica.applied().index(), nanoTime.getAsLong());
         }
         List<Message> requests = voteRequests(ready);
         for (Message message : AppendCoalescer.coalesce(ready.messages())) {
             if (message.to() == RawNode.APPEND_THREAD) {
-                write(requests.isEmpty() ? message : withVoteRequests(message, requests));
+                log.write(requests.isEmpty() ? message : withVoteRequests(message, requests));
             } else if (message.type() == MessageType.VOTE) {
                 continue;
             } else if (message.to() == RawNode.APPLY_THREAD) {
                 callbacks.apply(message.entries(), message.responses());
-            } else if (message.type() == MessageType.SNAP) {
-                snapshotsInFlight++;
-                peers.sendSnapshot(
-                        message, snapshots.removeView(message.requireSnapshot().index()));
             } else {
-                if (message.type() == MessageType.HEARTBEAT) {
-                    heartbeatDetector.onHeartbeatSent(message.to(), nanoTime.getAsLong());
-                }
                 peers.send(message);
             }
         }
@@ -686,21 +489,17 @@ public final class RaftLoop implements EventLoop {
 
     private void onSoftStateChanged(SoftState softState) {
         boolean isLeader = softState.role() == RaftRole.LEADER;
-        if (softState.leader() != 0 && softState.leader() != view.leader) {
-            metrics.leaderChanges.increment();
-            heartbeatDetector.reset();
-            proposalsPaused = false;
+        if (softState.leader() != 0 && softState.leader() != replica.leader()) {
+            peers.onLeaderChanged();
             readIndexNeedsResend = true;
-            forwardedProposals.retry(this::step);
+            proposals.onLeaderChanged(this::step);
             transfers.removeIf(transfer -> transfer.completeIfLeader(softState.leader()));
-            leaderChangedAt = OptionalLong.of(nanoTime.getAsLong());
+            
         }
-        if (view.isLeader && !isLeader) {
+        if (replica.isLeader() && !isLeader) {
             callbacks.onLeadershipLost();
         }
-        metrics.hasLeader.set(softState.leader() == 0 ? 0 : 1);
-        metrics.isLeader.set(isLeader ? 1 : 0);
-        view = new View(softState.leader(), isLeader, view.term, view.commit, view.conf);
+        replica.setLeader(softState.leader(), isLeader);
     }
 
     private void onSnapshotReceived(ReceivedSnapshot snapshot) throws ProposalDroppedException {
@@ -719,21 +518,12 @@ public final class RaftLoop implements EventLoop {
             return;
         }
         setApplied(position);
-        view = new View(view.leader, view.isLeader, view.term, view.commit, raft.status().conf());
+        replica.setConf(raft.status().conf());
         reads.onApplied(position.index());
         callbacks.onMembershipChanged();
-        snapshotApplier.finish().forEach(this::write);
+        snapshotApplier.finish().forEach(log::write);
     }
 
-    private void write(Message message) {
-        if (snapshotApplier.ownsLog()) {
-            snapshotApplier.defer(message);
-        } else if (message.snapshot() != null) {
-            snapshotApplier.accept(message);
-        } else {
-            writes.add(message);
-        }
-    }
 
     /** Delivers the responses of durable writes, in order. Returns false if there were none. */
     private boolean finishWrites() throws ProposalDroppedException {
@@ -742,8 +532,8 @@ public final class RaftLoop implements EventLoop {
                 responses != null;
                 responses = writes.pollCompleted()) {
             for (Message response : responses) {
-                timelines.onWriteResponse(response);
-                if (response.to() == memberId) raft.step(response);
+                proposals.timelines().onWriteResponse(response);
+                if (response.to() == replica.memberId()) raft.step(response);
                 else peers.send(response);
             }
             anyCompleted = true;
@@ -755,7 +545,7 @@ public final class RaftLoop implements EventLoop {
 
     /** Signals the loop to stop. */
     public void stop() {
-        LOG.log(INFO, "stopping raft", LogFields.of("local-member-id", Long.toHexString(memberId)));
+        LOG.log(INFO, "stopping raft", LogFields.of("local-member-id", Long.toHexString(replica.memberId())));
         mailbox.post(RaftEvent.Signal.STOP);
     }
 }

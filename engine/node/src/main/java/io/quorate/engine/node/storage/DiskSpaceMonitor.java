@@ -35,8 +35,7 @@ public final class DiskSpaceMonitor {
 
     private final Alarm alarm;
     private final Supplier<List<Alarm>> activeAlarms;
-    private final Function<Alarm, CompletableFuture<?>> proposeAlarm;
-    private final Runnable retryCommit;
+    
     private final Set<Component> fullComponents = EnumSet.noneOf(Component.class);
     private volatile boolean rejectingWrites;
     private volatile long stateBufferBytes;
@@ -66,18 +65,13 @@ public final class DiskSpaceMonitor {
      * Creates a monitor.
      *
      * @param activeAlarms supplies the active alarms of the cluster
-     * @param proposeAlarm proposes an alarm
-     * @param retryCommit retries the commit of the state store
      */
     public DiskSpaceMonitor(
             long memberId,
-            Supplier<List<Alarm>> activeAlarms,
-            Function<Alarm, CompletableFuture<?>> proposeAlarm,
-            Runnable retryCommit) {
+            Supplier<List<Alarm>> activeAlarms) {
         this.alarm = new Alarm(memberId, Alarm.NOSPACE);
         this.activeAlarms = activeAlarms;
-        this.proposeAlarm = proposeAlarm;
-        this.retryCommit = retryCommit;
+        
     }
 
     /**
@@ -163,15 +157,14 @@ public final class DiskSpaceMonitor {
 
     /**
      * Proposes a pending alarm and periodically retries the commit. Called by the ticker thread.
+     *
+     * @param retryCommit retries the commit of the state store
      */
-    public void tick() {
+    public void tick(Function<Alarm, CompletableFuture<?>> proposeAlarm, Runnable retryCommit) {
         if (rejectingWrites && ++ticksWhileFull % RETRY_TICKS == 0) {
             retryCommit.run();
         }
-        raiseAlarmIfPending();
-    }
-
-    private void raiseAlarmIfPending() {
+        
         if (!alarmPending) {
             return;
         }

@@ -24,35 +24,30 @@ class DiskSpaceMonitorTest {
     private final DiskSpaceMonitor monitor =
             new DiskSpaceMonitor(
                     7,
-                    () -> activeAlarms,
-                    alarm -> {
-                        alarmProposals.add(new CompletableFuture<>());
-                        return alarmProposals.getLast();
-                    },
-                    () -> {});
+                    () -> activeAlarms);
 
     @Test
     void failedAlarmProposalIsRetried() {
         monitor.onNoSpace(DiskSpaceMonitor.Component.LOG, NO_SPACE);
-        monitor.tick();
-        monitor.tick();
+        tick();
+        tick();
         assertEquals(1, alarmProposals.size(), "only one proposal may be in flight");
         alarmProposals.getFirst().completeExceptionally(new TimeoutException());
-        monitor.tick();
+        tick();
         alarmProposals.getLast().complete(null);
-        monitor.tick();
+        tick();
         assertEquals(2, alarmProposals.size());
     }
 
     @Test
     void alarmFromSnapshotIsNotRaisedAgainAfterDisarm() {
         monitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, NO_SPACE);
-        monitor.tick();
+        tick();
         activeAlarms.add(new Alarm(7, Alarm.NOSPACE));
-        monitor.tick();
+        tick();
         activeAlarms.clear();
         alarmProposals.getFirst().completeExceptionally(new TimeoutException());
-        monitor.tick();
+        tick();
         assertEquals(1, alarmProposals.size());
     }
 
@@ -60,7 +55,14 @@ class DiskSpaceMonitorTest {
     void storedSnapshotCancelsPendingAlarm() {
         monitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, NO_SPACE);
         monitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
-        monitor.tick();
+        tick();
         assertEquals(List.of(), alarmProposals);
+    }
+
+    private void tick() {
+ monitor.tick(alarm -> {
+alarmProposals.add(new CompletableFuture<>());
+return alarmProposals.getLast();
+}, () -> {});
     }
 }

@@ -1,7 +1,6 @@
 package io.quorate.engine.node.storage;
 
 import static io.quorate.engine.node.TestCluster.until;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
 /** Tests the order of log writes when a full disk rolls some of them back. */
@@ -37,7 +35,7 @@ class LogWriteQueueTest {
                             new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE),
                             () -> 0),
                     MemoryPool.unlimited("raft"),
-                    new DiskSpaceMonitor(1, List::of, alarm -> new CompletableFuture<>(), () -> {}),
+                    new DiskSpaceMonitor(1, List::of),
                     () -> {});
 
     private void enqueueEntries(long first, long last, long term) {

@@ -1,6 +1,7 @@
 package io.quorate.engine.simulator;
 
 import io.quorate.engine.simulator.scenario.Scenario;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -100,15 +101,15 @@ enum InjectedBug {
                     "                                Math.max(log.baseIndex(),"
                             + " state.applied().index() - 1),\n"),
             new Mutant.Edit(
-                    "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
+                    "node/src/main/java/io/quorate/engine/node/apply/EntryApplier.java",
                     "if (entry.index() <= state.applied().index()) {",
                     "if (entry.index() < state.applied().index()) {")),
     PROPOSAL_DUPLICATED(
-            "node/src/main/java/io/quorate/engine/node/raft/RaftLoop.java",
+            "node/src/main/java/io/quorate/engine/node/raft/ProposalQueue.java",
             "long term = raft.proposeInCurrentTerm(entries);",
             "raft.propose(entries); long term = raft.proposeInCurrentTerm(entries);"),
     APPLY_DEPENDS_ON_THE_MEMBER(
-            "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
+            "node/src/main/java/io/quorate/engine/node/apply/EntryApplier.java",
             "        boolean withinQuota = quota.admits(command, state.uncommittedBytes());\n",
             "        boolean withinQuota = quota.admits(command, state.uncommittedBytes());\n"
                     + "        if (proposal != null && command instanceof Command.DeleteRange) {\n"
@@ -133,7 +134,7 @@ enum InjectedBug {
             """,
             ""),
     PERMISSION_CHECKED_BY_PROPOSER_ONLY(
-            "node/src/main/java/io/quorate/engine/node/apply/ApplyLoop.java",
+            "node/src/main/java/io/quorate/engine/node/apply/EntryApplier.java",
             "state.apply(command, request.caller(), position, inlineBytes)",
             "state.apply(command, proposal != null ? request.caller() : state.auth().root(),"
                     + " position, inlineBytes)"),

@@ -1,0 +1,79 @@
+package io.quorate.engine.node.maintenance;
+
+import io.quorate.engine.node.raft.ReplicaState;
+import io.quorate.engine.state.HeapGuard;
+import io.quorate.engine.state.StateReader;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Alarm;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+
+/**
+ * Raises this member's NOSPACE alarm when the state exceeds the quota or its share of the memory.
+ * Thread-safe, except for {@link #checkMemory}.
+ */
+public final class SpaceAlarm {
+    private final StateReader state;
+    private final ReplicaState replica;
+    private final BackendQuota quota;
+    private final StateMemoryLimit stateMemory;
+    private final Function<Command, CompletableFuture<?>> proposer;
+    private final Alarm alarm;
+    private final AtomicBoolean inFlight = new AtomicBoolean();
+
+    /**
+     * Creates the alarm.
+     *
+     * @param proposer proposes a command that is safe to apply more than once
+     */
+    public SpaceAlarm(StateReader state, ReplicaState replica, BackendQuota quota, StateMemoryLimit stateMemory, Function<Command, CompletableFuture<?>> proposer) {
+        this.state = state;
+        this.replica = replica;
+        this.quota = quota;
+        this.stateMemory = stateMemory;
+        this.proposer = proposer;
+        this.alarm = new Alarm(replica.memberId(), Alarm.NOSPACE);
+    }
+
+    /** Returns the quota that the alarm enforces. */
+    public BackendQuota quota() {
+        return quota;
+    }
+
+    public boolean isActive() {
+        return state.alarms().contains(alarm);
+    }
+
+    /**
+     * Proposes the alarm unless it is active or already being proposed. The future completes when
+     * the attempt has succeeded or failed.
+     */
+    public CompletableFuture<?> raiseForQuota() {
+        return raise(() -> {});
+    }
+
+    /** Like {@link #raiseForQuota}, for a state that exceeds its share of the memory. */
+    public CompletableFuture<?> raiseForMemory() {
+        return raise(stateMemory::logAlarm);
+    }
+
+    private CompletableFuture<?> raise(Runnable logCause) {
+        if (isActive() || !inFlight.compareAndSet(false, true)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        logCause.run();
+        return proposer.apply(new Command.RaiseAlarm(alarm)).whenComplete((raised, thrown) -> inFlight.set(false));
+    }
+
+    /** Raises the alarm if the state has grown beyond its share. Called by the apply thread. */
+    public void checkMemory() {
+        if (stateMemory.update(replica.applyBacklog() <= 0, state.kv().hasCompactedHistory())) {
+            var _ = raiseForMemory();
+        }
+        // The alarm cannot stop entries that members with more memory have already committed.
+        if (state.storage().memoryBytes() > 2 * stateMemory.shareBytes()) HeapGuard.check();
+    }
+
+}

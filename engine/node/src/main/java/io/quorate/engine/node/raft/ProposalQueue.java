@@ -1,0 +1,207 @@
+package io.quorate.engine.node.raft;
+
+import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.engine.node.codec.MembershipChangeCodec;
+import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.raft.ProposalDroppedException;
+import io.quorate.engine.raft.RawNode;
+import io.quorate.engine.raft.protocol.Entry;
+import io.quorate.engine.raft.protocol.EntryType;
+import io.quorate.engine.raft.protocol.Message;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.EtcdError;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Holds proposals, local and forwarded, until Raft can take them, and submits them in batches.
+ * Resubmits those that are known to be lost, and fails those that time out. Confined to the Raft
+ * thread.
+ */
+public final class ProposalQueue {
+    /** Maximum payload of one batch. A batch always takes at least one entry. */
+    private static final long MAX_BATCH_BYTES = 8 << 20;
+
+    /** The same for a batch that is forwarded, which must fit in the leader's receive limit. */
+    private static final long MAX_FORWARDED_BATCH_BYTES = 2 << 20;
+
+    private final Deque<PendingProposal> waitingProposals = new ArrayDeque<>();
+    private final TimelineRecorder timelines = new TimelineRecorder();
+    private final PendingProposals proposals;
+    private final ReplicaState replica;
+    private final ForwardedProposalBuffer forwardedProposals;
+    private final ProposalPacer pacer;
+    private final ProposalRetries retries;
+    private final LongFunction<EtcdError> timeoutError;
+    private final long revocationDelayNanos;
+    private final LongSupplier nanoTime;
+    private boolean proposalsPaused;
+
+    // The last term whose leader was known, and the time from which it may revoke leases.
+    private long leaderTerm;
+    private long revocationsAllowedAt;
+
+    /**
+     * Creates an empty queue.
+     *
+     * @param logBuffer charged for the forwarded proposals that are held
+     * @param timeoutError returns the error for a proposal with this deadline that has timed out
+     * @param revocationDelayNanos how long a deposed leader may renew leases after an election
+     */
+    public ProposalQueue(NodeConfig config, MemoryPool logBuffer, PendingProposals proposals, ReplicaState replica, RaftInbox inbox, LongFunction<EtcdError> timeoutError, long revocationDelayNanos, NodeRuntime runtime) {
+        this.proposals = proposals;
+        this.replica = replica;
+        this.timeoutError = timeoutError;
+        this.revocationDelayNanos = revocationDelayNanos;
+        this.nanoTime = runtime.nanoTime();
+        this.forwardedProposals = new ForwardedProposalBuffer(config.electionTicks(), logBuffer.capacityBytes());
+        this.pacer = new ProposalPacer(logBuffer, nanoTime, runtime.workers(), () -> inbox.post(RaftEvent.Signal.PROPOSALS_DUE));
+        this.retries = new ProposalRetries(config.electionTicks());
+    }
+
+    void addLocal(PendingProposal proposal) {
+        waitingProposals.add(proposal);
+        pacer.addLocal(proposal.data().length);
+    }
+
+    /** Holds a follower's proposal on the leader until the next round. */
+    void addForwarded(Message proposal) {
+        pacer.addForwarded(proposal);
+    }
+
+    /** Holds a follower's proposal that Raft has dropped until a leader is known. */
+    void addDropped(Message proposal) {
+        forwardedProposals.add(proposal);
+    }
+
+    /** Returns whether local proposals are waiting, and Raft has not just dropped them. */
+    boolean hasLocal() {
+        return !waitingProposals.isEmpty() && !proposalsPaused;
+    }
+
+    boolean hasForwarded() {
+        return pacer.hasForwarded();
+    }
+
+    /**
+     * Passes the waiting proposals to Raft if they are due.
+     *
+     * @param step steps a forwarded proposal into Raft, and returns false if it was dropped
+     */
+    void startRound(RawNode raft, boolean includeLocal, Predicate<Message> step) {
+        long lastIndex = raft.lastIndex();
+        if (!pacer.isDue(raft.commitIndex(), lastIndex)) return;
+        for (Message proposal : pacer.startRound(lastIndex)) {
+            if (!step.test(proposal)) addDropped(proposal);
+        }
+        if (includeLocal) proposeLocal(raft);
+        if (replica.isLeader() && raft.lastIndex() == lastIndex) pacer.stopWaiting();
+    }
+
+    /** Lets the next round start without waiting for the one in progress. */
+    void stopWaiting() {
+        pacer.stopWaiting();
+    }
+
+    private void proposeLocal(RawNode raft) {
+        List<Entry> entries = new ArrayList<>(waitingProposals.size());
+        List<PendingProposal> batch = new ArrayList<>(waitingProposals.size());
+        long bytes = 0;
+        long maxBytes = replica.isLeader() ? MAX_BATCH_BYTES : MAX_FORWARDED_BATCH_BYTES;
+        while (!waitingProposals.isEmpty() && (bytes < maxBytes || batch.isEmpty())) {
+            PendingProposal proposal = waitingProposals.poll();
+            // Skip proposals that have already timed out.
+            if (!proposals.isPending(proposal)) {
+                continue;
+            }
+            if (proposal.term() != 0 && !raft.isLeaderOf(proposal.term())) {
+                proposals.fail(proposal, EtcdError.NOT_LEADER);
+            } else if (proposal.command() instanceof Command.LeaseRevoke && !mayRevokeLeases(raft)) {
+                retries.postpone(proposal);
+            } else {
+                batch.add(proposal);
+                EntryType type =
+                        MembershipChangeCodec.isMembershipChange(proposal.command())
+                                ? EntryType.CONF_CHANGE
+                                : EntryType.NORMAL;
+                entries.add(new Entry(0, 0, type, proposal.data()));
+                bytes += proposal.data().length;
+            }
+        }
+        if (entries.isEmpty()) {
+            return;
+        }
+        try {
+            long term = raft.proposeInCurrentTerm(entries);
+            batch.forEach(proposal -> retries.onSubmitted(proposal, term, !replica.isLeader()));
+            timelines.onSubmitted(batch, !replica.isLeader());
+        } catch (ProposalDroppedException e) {
+            // Nothing was appended, so retry at the next tick.
+            batch.reversed().forEach(waitingProposals::addFirst);
+            proposalsPaused = true;
+        }
+    }
+
+    /** Returns whether the leaders of earlier terms have certainly stopped renewing leases. */
+    private boolean mayRevokeLeases(RawNode raft) {
+        return raft.term() == leaderTerm && nanoTime.getAsLong() - revocationsAllowedAt >= 0;
+    }
+
+
+    /**
+     * Expires and resubmits proposals.
+     *
+     * @param step as for {@link #startRound}
+     */
+    void tick(long now, long appliedTerm, Predicate<Message> step) {
+        proposals.expire(now, timeoutError);
+        proposals.expireTermsBefore(appliedTerm);
+        waitingProposals.addAll(retries.tick(appliedTerm));
+        waitingProposals.removeIf(proposal -> !proposals.isPending(proposal));
+        forwardedProposals.tick();
+        // Retry here too, because a failed leadership transfer ends without the leader change that
+        // normally triggers a retry.
+        if (replica.isLeader()) forwardedProposals.retry(step);
+        proposalsPaused = false;
+        pacer.stopWaiting();
+    }
+
+    /** Resubmits the dropped proposals; {@code step} is as for {@link #startRound}. */
+    void onLeaderChanged(Predicate<Message> step) {
+        proposalsPaused = false;
+        forwardedProposals.retry(step);
+    }
+
+    /**
+     * Starts the revocation delay once the leader of a new term is known. A member that starts as
+     * the only voter deposes no leader.
+     */
+    void onLeaderKnown() {
+        if (replica.term() == leaderTerm) return;
+        boolean startsAlone = leaderTerm == 0 && replica.isSoleVoter();
+        leaderTerm = replica.term();
+        replica.onLeaderContact();
+        revocationsAllowedAt = nanoTime.getAsLong() + (startsAlone ? 0 : revocationDelayNanos);
+    }
+
+    /** Resubmits the proposals that were lost with the terms before one that has been applied. */
+    void onTermApplied(long term) {
+        proposals.takeLost(term).reversed().forEach(waitingProposals::addFirst);
+    }
+
+    void onSnapshotInstalled(long term) {
+        proposals.onSnapshotInstalled(term);
+    }
+
+    /** Returns the recorder of the stages of traced proposals. */
+    TimelineRecorder timelines() {
+        return timelines;
+    }
+}

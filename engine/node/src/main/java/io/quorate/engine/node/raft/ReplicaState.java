@@ -1,0 +1,119 @@
+package io.quorate.engine.node.raft;
+
+import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.raft.protocol.ConfState;
+import io.quorate.engine.raft.protocol.HardState;
+import io.quorate.spi.storage.LogPosition;
+
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.LongSupplier;
+
+/**
+ * What the Raft loop and the apply loop publish about this member: its leader, term, configuration
+ * and progress. Other components read it here, so that they do not depend on the loops, which
+ * depend on them. Any thread may read it; each value is written by only one loop.
+ */
+public final class ReplicaState {
+    private final long memberId;
+    private final NodeMetrics metrics;
+    private final LongSupplier nanoTime;
+    private volatile View view;
+    private volatile LogPosition applied;
+    private volatile OptionalLong leaderChangedAt = OptionalLong.empty();
+    private volatile long leaderContactAt;
+
+    /**
+     * A consistent view of the Raft state.
+     *
+     * @param leader the ID of the leader, or 0 if none is known
+     * @param isLeader whether this member is the leader
+     */
+    public record View(long leader, boolean isLeader, long term, long commit, ConfState conf) {}
+
+    /**
+     * Creates the state of a member that knows no leader.
+     *
+     * @param conf the initial configuration
+     * @param applied the position of the state store
+     */
+    public ReplicaState(long memberId, ConfState conf, LogPosition applied, NodeMetrics metrics, LongSupplier nanoTime) {
+        this.memberId = memberId;
+        this.view = new View(0, false, 0, 0, conf);
+        this.applied = applied;
+        this.metrics = metrics;
+        this.nanoTime = nanoTime;
+    }
+
+    public long memberId() {
+        return memberId;
+    }
+
+    public View view() {
+        return view;
+    }
+
+    /** Returns the ID of the leader, or 0 if none is known. */
+    public long leader() {
+        return view.leader;
+    }
+
+    public boolean isLeader() {
+        return view.isLeader;
+    }
+
+    public long term() {
+        return view.term;
+    }
+
+    /** Returns the position of the last entry that is visible to reads. */
+    public LogPosition applied() {
+        return applied;
+    }
+
+    /** Returns the number of entries that are committed but not yet applied. */
+    public long applyBacklog() {
+        return view.commit - applied.index();
+    }
+
+    /** Returns the monotonic time at which this member last saw a new leader. */
+    public OptionalLong leaderChangedAt() {
+        return leaderChangedAt;
+    }
+
+    /** Returns whether this member has recently heard from its leader or, as the leader, from a peer. */
+    public boolean hadLeaderContactWithin(long nanos) {
+        return leaderChangedAt.isPresent() && nanoTime.getAsLong() - leaderContactAt < nanos;
+    }
+
+    /** Publishes the applied position. Called by the apply loop. */
+    public void setApplied(LogPosition position) {
+        applied = position;
+    }
+
+    boolean isSoleVoter() {
+        return view.conf.voters().equals(List.of(memberId));
+    }
+
+    void setLeader(long leader, boolean isLeader) {
+        if (leader != 0 && leader != view.leader) {
+            metrics.leaderChanges.increment();
+            leaderChangedAt = OptionalLong.of(nanoTime.getAsLong());
+        }
+        metrics.hasLeader.set(leader == 0 ? 0 : 1);
+        metrics.isLeader.set(isLeader ? 1 : 0);
+        view = new View(leader, isLeader, view.term, view.commit, view.conf);
+    }
+
+    void setHardState(HardState hardState) {
+        view = new View(view.leader, view.isLeader, hardState.term(), hardState.commit(), view.conf);
+    }
+
+    void setConf(ConfState conf) {
+        view = new View(view.leader, view.isLeader, view.term, view.commit, conf);
+    }
+
+    void onLeaderContact() {
+        leaderContactAt = nanoTime.getAsLong();
+    }
+}
