@@ -8,6 +8,7 @@ import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.StateStore;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +57,8 @@ final class HashKvCommand {
 
     private static void printHash(StateStore store, Invocation invocation, OutputFormat format) {
         try (StateWriter state = StateWriter.open(store)) {
-            format.print(state.kv().hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
+            format.print(
+                    state.kv().hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
         }
     }
 }

@@ -22,6 +22,7 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider.Part;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -85,8 +86,7 @@ final class RecordedLog {
             case 4 ->
                     new Command.V2Write(new V2Command.Set("/v2-" + index, "v", false, 0, false, 1));
             case 7 -> new Command.Compact(revision - 1, false);
-            case 9 ->
-                    new Command.DeleteRange("key0".getBytes(UTF_8), "key3".getBytes(UTF_8));
+            case 9 -> new Command.DeleteRange("key0".getBytes(UTF_8), "key3".getBytes(UTF_8));
             // Rejected, because the lease does not exist.
             case 10 -> new Command.Put(key, value, 999);
             case 12 -> new Command.LeaseRevoke(index - 11);

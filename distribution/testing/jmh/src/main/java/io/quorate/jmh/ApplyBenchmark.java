@@ -6,11 +6,7 @@ import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
+
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -24,6 +20,12 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Measures applying and committing a batch of puts on an in-memory state store. Results are per
@@ -72,9 +74,7 @@ public class ApplyBenchmark {
     public Object applyPutBatch() {
         for (int i = 0; i < BATCH_SIZE; i++) {
             byte[] key = keys[random.nextInt(KEYS)];
-            stateMachine.apply(
-                    new Command.Put(key, value, 0),
-                    new LogPosition(++index, 1));
+            stateMachine.apply(new Command.Put(key, value, 0), new LogPosition(++index, 1));
         }
         return stateMachine.commit(Durability.LAZY);
     }

@@ -1,11 +1,11 @@
 package io.quorate.jmh;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.TimeUnit;
+
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
@@ -15,6 +15,9 @@ import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
+
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the encoding of a put as a log entry, which the proposer does once, and its decoding,
@@ -28,7 +31,8 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 public class CommandCodecBenchmark {
     private final Command putCommand =
-            new Command.Put("0000000000000042".getBytes(StandardCharsets.US_ASCII), new byte[256], 0);
+            new Command.Put(
+                    "0000000000000042".getBytes(StandardCharsets.US_ASCII), new byte[256], 0);
     private final byte[] encodedPut = CommandCodec.encode(7, putCommand, Caller.ANONYMOUS);
 
     @Benchmark

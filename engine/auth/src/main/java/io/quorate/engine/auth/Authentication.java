@@ -10,6 +10,9 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -23,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves authentication tokens to users. Thread-safe, except that {@link #onApplied} and {@link
@@ -338,7 +340,7 @@ public final class Authentication {
             case AuthCommand.UserAdd add ->
                     credentialRevisions.put(add.request().getName(), state.auth().revision());
             case AuthCommand.UserDelete(var delete) -> {
- String name = delete.getName();
+                String name = delete.getName();
                 credentialRevisions.remove(name);
                 tokenProvider.invalidate(name);
             }

@@ -1,10 +1,11 @@
 package io.quorate.engine.auth;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.state.StateWriter;
@@ -21,6 +22,14 @@ import io.quorate.spi.authentication.Decision;
 import io.quorate.spi.authentication.Identity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,12 +44,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the sessions and permissions of external users, and calls to faulty plugins. */
 class ExternalUsersTest {
@@ -334,11 +337,10 @@ class ExternalUsersTest {
         login();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 2})
-    void externalUsersAreRejectedBelowProtocolVersion3(int version) {
+    @Test
+    void externalUsersAreRejectedAtProtocolVersion0() {
         String token = login();
-        setProtocol(version);
+        setProtocol(0);
 
         assertFails(EtcdError.EXTERNAL_USERS_UNSUPPORTED, member.resolveCaller(token)::join);
         assertFails(EtcdError.EXTERNAL_USERS_UNSUPPORTED, member.resolveCaller("bearer")::join);

@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.Request;
@@ -39,6 +40,7 @@ import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Base64;
@@ -467,8 +469,7 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Hashes the keys up to a revision; see {@link KvReader#hashKv}. Blocks while it reads
-     * them.
+     * Hashes the keys up to a revision; see {@link KvReader#hashKv}. Blocks while it reads them.
      */
     public KvHash hashKv(long revision) {
         return components.maintenance.hashKv(revision);

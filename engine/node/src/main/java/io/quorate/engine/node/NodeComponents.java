@@ -85,6 +85,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -195,13 +196,17 @@ final class NodeComponents {
         this.metrics = new NodeMetrics(registry);
         this.log = log;
         this.store = new InstrumentedStateStore(store, metrics, nanoTime);
-        this.writer = StateWriter.open(this.store, StateOptions.DEFAULT.with(config.memory()), task -> runtime.workers().execute("watch-dispatch", task));
- this.state = writer.reader();
+        this.writer =
+                StateWriter.open(
+                        this.store,
+                        StateOptions.DEFAULT.with(config.memory()),
+                        task -> runtime.workers().execute("watch-dispatch", task));
+        this.state = writer.reader();
 
         // Identity and initial state.
         var etcdApplySettings =
                 new EtcdApplySettings(config.minLeaseTtl(), clusterSettings.maxLearners());
-        
+
         var bootstrap = Bootstrap.of(config, clusterSettings, log, state);
         writer.setEtcdSettings(etcdApplySettings);
         this.identity = bootstrap.identity();
@@ -225,7 +230,9 @@ final class NodeComponents {
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
-                        config.maintenance(), state.storage()::quotaBytes, state.kv()::hasCompactedHistory);
+                        config.maintenance(),
+                        state.storage()::quotaBytes,
+                        state.kv()::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
         this.diskMonitor =
                 new DiskSpaceMonitor(memberId, state::alarms, this::raiseAlarm, this::retryCommit);
@@ -263,7 +270,8 @@ final class NodeComponents {
                                 .transportFactory()
                                 .flatMap(TransportFactory::sslSocketFactory));
         var hashClient =
-                new PeerHashClient(identity, identityGate::identity, state.membership()::members, peerClient);
+                new PeerHashClient(
+                        identity, identityGate::identity, state.membership()::members, peerClient);
         boolean standalone = clusterSettings.transportFactory().isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
@@ -280,7 +288,8 @@ final class NodeComponents {
         this.publisher =
                 new MemberPublisher(
                         identity, config, timeout, this::publishAttributes, shutdown::isStopping);
-        var versionClient = new PeerVersionClient(memberId, state.membership()::members, peerClient);
+        var versionClient =
+                new PeerVersionClient(memberId, state.membership()::members, peerClient);
         boolean requestsEtcdProtocol =
                 clusterSettings
                         .transportFactory()
@@ -386,7 +395,6 @@ final class NodeComponents {
                         nanoTime);
     }
 
-
     /**
      * Publishes the member's attributes. This is also the first sync point for auth tokens, so a
      * member that serves clients accepts new tokens.
@@ -430,8 +438,8 @@ final class NodeComponents {
 
     /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */
     void closeState() {
- writer.close();
- }
+        writer.close();
+    }
 
     /** Starts automatic compaction and the periodic corruption checks. */
     PeriodicTasks startPeriodicTasks() {
@@ -514,7 +522,9 @@ final class NodeComponents {
     private PeerManager createPeerManager(TransportFactory transportFactory) {
         return new PeerManager(
                 identity,
-                config.peerUrls(), state, writer::beginInstall,
+                config.peerUrls(),
+                state,
+                writer::beginInstall,
                 inbox::postFromPeer,
                 shutdown::onRemoved,
                 shutdown::fail,
@@ -572,7 +582,8 @@ final class NodeComponents {
                         versionMonitor::updateIfNeeded,
                         config.maintenance().slowApplyThreshold(),
                         runtime.wallClock());
-        return new ApplyLoop(writer,
+        return new ApplyLoop(
+                writer,
                 pendingProposals,
                 checkpointer,
                 observer,
@@ -580,7 +591,8 @@ final class NodeComponents {
                 quota,
                 proposer::raiseQuotaAlarm,
                 this::checkStateMemory,
-                new CompactionScheduler(writer,
+                new CompactionScheduler(
+                        writer,
                         config.maintenance().compactionThrottle(),
                         quota,
                         stateMemory,
@@ -730,7 +742,9 @@ final class NodeComponents {
             MetricRegistry registry) {
         MemoryBudget memory = config.memory();
         LongSupplier stateBytes =
-                () -> state.storage().memoryBytes() + (config.stateInHeap() ? store.sizeOnDisk() : 0);
+                () ->
+                        state.storage().memoryBytes()
+                                + (config.stateInHeap() ? store.sizeOnDisk() : 0);
         LongSupplier storageBytes =
                 () -> log.memoryBytes() + (config.stateInHeap() ? 0 : store.memoryBytes());
         MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);

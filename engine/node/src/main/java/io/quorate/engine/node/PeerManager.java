@@ -40,6 +40,7 @@ import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -94,7 +95,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     private final LogIdentity identity;
     private final StateReader state;
- private final Function<LogPosition, SnapshotInstaller> beginInstall;
+    private final Function<LogPosition, SnapshotInstaller> beginInstall;
     private final Consumer<RaftEvent> raftEventSink;
     private final Runnable onRemoved;
     private final Consumer<Throwable> onFailure;
@@ -139,7 +140,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             LogIdentity identity,
             List<String> peerUrls,
             StateReader state,
- Function<LogPosition, SnapshotInstaller> beginInstall,
+            Function<LogPosition, SnapshotInstaller> beginInstall,
             Consumer<RaftEvent> raftEventSink,
             Runnable onRemoved,
             Consumer<Throwable> onFailure,
@@ -151,7 +152,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
             TransportFactory transportFactory) {
         this.identity = identity;
         this.state = state;
- this.beginInstall = beginInstall;
+        this.beginInstall = beginInstall;
         this.raftEventSink = raftEventSink;
         this.onRemoved = onRemoved;
         this.onFailure = onFailure;
@@ -654,7 +655,8 @@ final class PeerManager implements PeerSender, AutoCloseable {
         private boolean mayReportRemoval(long peerId) {
             return identityGate.startedEmpty()
                     ? !state.membership().isRemoved(peerId)
-                    : state.membership().members().stream().anyMatch(member -> member.id() == peerId);
+                    : state.membership().members().stream()
+                            .anyMatch(member -> member.id() == peerId);
         }
     }
 }

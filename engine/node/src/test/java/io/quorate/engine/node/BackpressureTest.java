@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -18,12 +19,14 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 
 /** Tests that backlogs stay within the Raft share of the memory budget. */
 class BackpressureTest {
@@ -83,8 +86,7 @@ class BackpressureTest {
         try (TestMember member = startMember()) {
             log.stall();
             List<CompletableFuture<Result>> writes = putMany(member, 18);
-            var delete =
-                    member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
+            var delete = member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
 
             log.release();
 
@@ -133,8 +135,7 @@ class BackpressureTest {
         try (var member = new TestMember(log, store).awaitReady()) {
             for (int i = 0; i < 20; i++) await(member.put("k" + i + VALUE, ""));
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
-            var delete =
-                    member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
+            var delete = member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
             TestCluster.until(() -> !member.node.alarms().isEmpty());
             assertEquals(20, member.node.state().kv().keyCount());
 
@@ -156,18 +157,14 @@ class BackpressureTest {
         try (var member = new TestMember(config, log, store).awaitReady()) {
             await(member.node.propose(new Command.LeaseGrant(7, 3600)));
             for (int i = 0; i < 20; i++) {
-                await(
-                        member.node.propose(
-                                new Command.Put(bytes("k" + i + VALUE), new byte[0], 7)));
+                await(member.node.propose(new Command.Put(bytes("k" + i + VALUE), new byte[0], 7)));
             }
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
             await(member.put("small", "v"));
             await(member.node.propose(new Command.LeaseCheckpoint(List.of())));
 
             var delete = new Command.DeleteRange(bytes("k"), bytes("l"));
-            var txn =
-                    new Command.Txn(
-                            List.of(), List.of(), List.of(delete));
+            var txn = new Command.Txn(List.of(), List.of(), List.of(delete));
             for (Command command : List.of(delete, txn, new Command.LeaseRevoke(7))) {
                 assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(command)));
             }

@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.backend.file.FileStorageProvider;
@@ -8,12 +9,14 @@ import io.quorate.engine.node.TestCluster.Replica;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageProvider;
-import java.nio.file.Path;
-import java.util.List;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
 
 /** Tests recovery from a permanent loss of quorum. */
 @Timeout(120)
@@ -44,7 +47,9 @@ final class ForceNewClusterTest {
             assertEquals(clusterId, forcedReplica.node.clusterId());
             assertEquals(
                     List.of(id),
-                    forcedReplica.node.state().membership().members().stream().map(Member::id).toList());
+                    forcedReplica.node.state().membership().members().stream()
+                            .map(Member::id)
+                            .toList());
             await(forcedReplica.put("key", "other"));
             forcedReplica.close();
 

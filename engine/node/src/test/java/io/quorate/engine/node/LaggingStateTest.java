@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,15 +12,18 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Restarts from a state store that was last flushed at an arbitrary index of the log. */
 @Timeout(120)
@@ -46,7 +50,8 @@ final class LaggingStateTest {
             Member addedMember = leader.addMember("http://member:300", true);
             await(leader.put("key", "after"));
             var existingCluster =
-                    new ExistingCluster(leader.node.clusterId(), leader.node.state().membership().members());
+                    new ExistingCluster(
+                            leader.node.clusterId(), leader.node.state().membership().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(
@@ -120,7 +125,10 @@ final class LaggingStateTest {
                         cluster.startForced("a", logCopy, stateStoreAt(logCopy, index))) {
                     await(forcedReplica.node.ready());
                     assertEquals("value", forcedReplica.get("key"), "index " + index);
-                    assertEquals(1, forcedReplica.node.state().membership().members().size(), "index " + index);
+                    assertEquals(
+                            1,
+                            forcedReplica.node.state().membership().members().size(),
+                            "index " + index);
                 }
             }
         }
@@ -154,6 +162,7 @@ final class LaggingStateTest {
     private static SimulatedStore stateStoreAt(SimulatedLog log, long index) {
         var store = new SimulatedStore();
         try (StateWriter state = StateWriter.open(store)) {
+            state.setEtcdSettings(EtcdApplySettings.DEFAULT);
             LogReplayer.replay(log, index, state, command -> true);
         }
         return store;

@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -14,6 +15,11 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,9 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** Tests leases on a single member with a manual clock. */
 class LeaseExpiryTest {
@@ -159,8 +162,8 @@ class LeaseExpiryTest {
         restart(configWithCheckpoints());
         grant(7, 1000);
         member.advanceClock(Duration.ofSeconds(400));
-        awaitCondition(
-                () -> member.node.state().leases().get(7).equals(Optional.of(new Lease(7, 1000, 600))));
+        awaitCondition(() ->
+                member.node.state().leases().get(7).equals(Optional.of(new Lease(7, 1000, 600))));
         restart(configWithCheckpoints());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 601)),
@@ -377,9 +380,7 @@ class LeaseExpiryTest {
     }
 
     private void put(String key, long lease) {
-        await(
-                member.node.propose(
-                        new Command.Put(bytes(key), bytes("v"), lease)));
+        await(member.node.propose(new Command.Put(bytes(key), bytes("v"), lease)));
     }
 
     private boolean hasMetricLine(String line) {

@@ -2,19 +2,22 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /**
  * Expires many small leases and one lease with many keys while another client writes, and prints
@@ -68,8 +71,7 @@ class LeaseLoadTest {
     }
 
     private static CompletableFuture<Result> put(TestMember member, String key, long lease) {
-        return member.node.propose(
-                new Command.Put(bytes(key), bytes("v"), lease));
+        return member.node.propose(new Command.Put(bytes(key), bytes("v"), lease));
     }
 
     private static void trackRequest(

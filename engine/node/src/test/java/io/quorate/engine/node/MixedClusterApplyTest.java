@@ -2,6 +2,7 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.putCommand;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
+
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.DowngradeVersionTestRequest;
@@ -53,6 +55,10 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -60,8 +66,6 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /**
  * Applies logs as etcd writes them. Covers the compatibility table in
@@ -160,7 +164,9 @@ final class MixedClusterApplyTest {
         apply(memberAdd(0xd, true));
         apply(memberAdd(0xe, true));
 
-        assertEquals(List.of(0xaL, 0xbL, 0xdL), state.membership().members().stream().map(Member::id).toList());
+        assertEquals(
+                List.of(0xaL, 0xbL, 0xdL),
+                state.membership().members().stream().map(Member::id).toList());
     }
 
     @Test
@@ -186,7 +192,10 @@ final class MixedClusterApplyTest {
         var write = putCommand("k", "v");
         var read =
                 new Command.RangeOp(
-                        new RangeQuery(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build()));
+                        new RangeQuery(
+                                RangeRequest.newBuilder()
+                                        .setKey(ByteString.copyFromUtf8("k"))
+                                        .build()));
         var txn = new Command.Txn(List.of(), List.of(read, write), List.of(read));
 
         setClusterVersion("3.6.0");
@@ -321,7 +330,8 @@ final class MixedClusterApplyTest {
         for (Command command :
                 List.of(
                         new Command.LeaseGrant(7, 1),
-                        new Command.ClusterVersion("3.7.0", OptionalInt.of(3)), new Command.LeaseGrant(8, 1),
+                        new Command.ClusterVersion("3.7.0", OptionalInt.of(3)),
+                        new Command.LeaseGrant(8, 1),
                         new Command.ClusterVersion("3.7.0", OptionalInt.of(0)),
                         new Command.LeaseGrant(9, 1))) {
             append(EntryType.NORMAL, CommandCodec.encode(1, command, Caller.ANONYMOUS));
@@ -369,7 +379,10 @@ final class MixedClusterApplyTest {
     void stateWithoutAProtocolVersionIsRejected() {
         var other = StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
         other.apply(memberAdd(0xa, false), state.applied());
-        var exception = assertThrows(StorageException.IncompatibleFormatException.class, () -> Bootstrap.recover(log, other));
+        var exception =
+                assertThrows(
+                        StorageException.IncompatibleFormatException.class,
+                        () -> Bootstrap.recover(log, other));
         assertTrue(exception.getMessage().contains("no longer supports"), exception.getMessage());
     }
 
@@ -418,7 +431,8 @@ final class MixedClusterApplyTest {
     }
 
     private static Command grantPermissionCommand(int type, String key, String end) {
-        return new AuthCommand.RoleGrantPermission("r", new Permission(type, bytes(key), bytes(end)));
+        return new AuthCommand.RoleGrantPermission(
+                "r", new Permission(type, bytes(key), bytes(end)));
     }
 
     private static InternalRaftRequest.Builder requestWithLatin1Name(int field, String caller) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.codec.RaftMessageCodec;
@@ -26,6 +27,12 @@ import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.RejectionReason;
 import io.quorate.spi.transport.SnapshotBody;
 import io.quorate.spi.transport.Transport;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -38,10 +45,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class PeerManagerTest {
@@ -56,7 +59,20 @@ final class PeerManagerTest {
         try (StateWriter state =
                 StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
             PeerManager peerManager =
-                    new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                    new PeerManager(
+                            new LogIdentity(7, 1),
+                            List.of("http://member:1"),
+                            state,
+                            state::beginInstall,
+                            event -> {},
+                            () -> {},
+                            failure -> {},
+                            new ProtocolNegotiator(1, 3, 10, state),
+                            identityGate(state, false),
+                            new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                            new NodeMetrics(new MetricRegistry()).snapshots,
+                            () -> 0,
+                            (clusterId, self, handler) -> {
                                 Thread connectingThread =
                                         Thread.ofPlatform()
                                                 .start(() -> {
@@ -89,7 +105,20 @@ final class PeerManagerTest {
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, events::add, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                        new PeerManager(
+                                new LogIdentity(7, 1),
+                                List.of("http://member:1"),
+                                state,
+                                state::beginInstall,
+                                events::add,
+                                () -> {},
+                                failure -> {},
+                                new ProtocolNegotiator(1, 3, 10, state),
+                                identityGate(state, false),
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                new NodeMetrics(new MetricRegistry()).snapshots,
+                                () -> 0,
+                                (clusterId, self, handler) -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
@@ -129,7 +158,20 @@ final class PeerManagerTest {
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> removed.set(true), failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, restored), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                        new PeerManager(
+                                new LogIdentity(7, 1),
+                                List.of("http://member:1"),
+                                state,
+                                state::beginInstall,
+                                event -> {},
+                                () -> removed.set(true),
+                                failure -> {},
+                                new ProtocolNegotiator(1, 3, 10, state),
+                                identityGate(state, restored),
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                new NodeMetrics(new MetricRegistry()).snapshots,
+                                () -> 0,
+                                (clusterId, self, handler) -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
@@ -147,7 +189,20 @@ final class PeerManagerTest {
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager peerManager =
-                        new PeerManager(new LogIdentity(7, 1), List.of("http://member:1"), state, state::beginInstall, event -> {}, () -> {}, failure -> {}, new ProtocolNegotiator(1, 3, 10, state), identityGate(state, false), new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0, (clusterId, self, handler) -> {
+                        new PeerManager(
+                                new LogIdentity(7, 1),
+                                List.of("http://member:1"),
+                                state,
+                                state::beginInstall,
+                                event -> {},
+                                () -> {},
+                                failure -> {},
+                                new ProtocolNegotiator(1, 3, 10, state),
+                                identityGate(state, false),
+                                new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
+                                new NodeMetrics(new MetricRegistry()).snapshots,
+                                () -> 0,
+                                (clusterId, self, handler) -> {
                                     handlers.add(handler);
                                     return transport;
                                 })) {

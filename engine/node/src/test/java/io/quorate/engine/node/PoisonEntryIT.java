@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -37,6 +38,14 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,12 +54,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that invalid entries are kept out of the log, and do not stop a member whose log already
@@ -200,7 +203,9 @@ final class PoisonEntryIT {
             Node node = cluster.leader().node;
             assertEquals(urls, node.state().membership().members().getFirst().peerUrls());
             await(node.reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
-            assertEquals(List.of("http://nine:2"), node.state().membership().members().getFirst().peerUrls());
+            assertEquals(
+                    List.of("http://nine:2"),
+                    node.state().membership().members().getFirst().peerUrls());
             await(node.reconfigure(new Command.MemberRemove(9)));
         }
     }
@@ -265,7 +270,13 @@ final class PoisonEntryIT {
         entries.add(entry(new Command.Put(key, new byte[1 << 20], 0)));
         entries.addAll(
                 Collections.nCopies(
-                        70, entry(new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setIgnoreValue(true).build()))));
+                        70,
+                        entry(
+                                new Command.Put(
+                                        PutRequest.newBuilder()
+                                                .setKey(ZeroCopyBytes.of(key))
+                                                .setIgnoreValue(true)
+                                                .build()))));
         appendCommitted(entries);
         var largestBatchBytes = new AtomicLong();
         StateStore store =

@@ -2,12 +2,14 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.node.config.MaintenanceConfig;
 import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
@@ -19,11 +21,13 @@ import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.StateStore;
-import java.time.Duration;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.List;
 
 /** Tests the quota, alarms and downgrade on a running member. */
 class QuotaAndDowngradeTest {
@@ -61,7 +65,12 @@ class QuotaAndDowngradeTest {
     void valueThatAPutKeepsCountsAgainstTheQuota() {
         await(member.put("k", "x".repeat((int) QUOTA * 3 / 5)));
         long revision = member.node.state().revision();
-        var keepValue = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setIgnoreValue(true).build());
+        var keepValue =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("k"))
+                                .setIgnoreValue(true)
+                                .build());
 
         assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(keepValue)));
         assertEquals(revision, member.node.state().revision());
@@ -87,9 +96,7 @@ class QuotaAndDowngradeTest {
                 EtcdError.NO_SPACE,
                 errorOf(member.put("k", "w")),
                 "writes must be rejected until the alarm is disarmed");
-        await(
-                member.node.propose(
-                        new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
+        await(member.node.propose(new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
         assertNull(member.get("k"));
         await(member.node.propose(new Command.ClearAlarm(localAlarm())));
         assertTrue(member.metricsText().contains(series + "0\n"));

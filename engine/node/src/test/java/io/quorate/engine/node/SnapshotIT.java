@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -24,6 +25,12 @@ import io.quorate.spi.storage.ForwardingRaftLog;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,10 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests members that lag so far behind that they need a snapshot. */
 @Timeout(120)
@@ -480,12 +483,8 @@ final class SnapshotIT {
             cluster.network.isolate(isolatedFollower.id());
             await(leader.node.propose(new Command.LeaseGrant(77, 2)));
             await(leader.node.propose(new Command.LeaseGrant(78, 1000)));
-            await(
-                    leader.node.propose(
-                            new Command.Put(bytes("short"), bytes("x"), 77)));
-            await(
-                    leader.node.propose(
-                            new Command.Put(bytes("long"), bytes("x"), 78)));
+            await(leader.node.propose(new Command.Put(bytes("short"), bytes("x"), 77)));
+            await(leader.node.propose(new Command.Put(bytes("long"), bytes("x"), 78)));
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key299"));

@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -15,11 +16,13 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Permission;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 
 /** Tests the alarm that keeps the replicated state within its share of the memory. */
 class StateMemoryAlarmTest {
@@ -35,7 +38,9 @@ class StateMemoryAlarmTest {
 
     @Test
     void fullStateStopsGrowthUntilKeysAreDeletedAndCompacted() {
-        for (int batch = 0; member.node.state().storage().memoryBytes() <= memory.stateBytes(); batch++) {
+        for (int batch = 0;
+                member.node.state().storage().memoryBytes() <= memory.stateBytes();
+                batch++) {
             List<Command.Op> puts = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 String key = batch + "/" + i + "x".repeat(500);

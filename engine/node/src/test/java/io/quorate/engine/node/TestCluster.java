@@ -22,6 +22,7 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -278,7 +279,8 @@ public final class TestCluster implements AutoCloseable {
     /** Starts a member that was added at run time. */
     Replica join(Member addedMember, String name, StorageProvider storage, Path directory) {
         ExistingCluster existingCluster =
-                new ExistingCluster(leader().node.clusterId(), leader().node.state().membership().members());
+                new ExistingCluster(
+                        leader().node.clusterId(), leader().node.state().membership().members());
         return start(
                 name,
                 addedMember.peerUrls(),
@@ -324,7 +326,9 @@ public final class TestCluster implements AutoCloseable {
                         .filter(r -> r.node.term() == candidate.node.term())
                         .count();
         long voterCount =
-                candidate.node.state().membership().members().stream().filter(m -> !m.learner()).count();
+                candidate.node.state().membership().members().stream()
+                        .filter(m -> !m.learner())
+                        .count();
         return candidate.node.leader() == candidate.id() && followerCount > voterCount / 2;
     }
 
@@ -485,9 +489,14 @@ public final class TestCluster implements AutoCloseable {
         }
 
         private List<KeyValue> range(byte[] from, byte[] to) {
-            return node.state().kv()
+            return node.state()
+                    .kv()
                     .range(
-                            new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(from)).setRangeEnd(ZeroCopyBytes.of(to)).build()))
+                            new RangeQuery(
+                                    RangeRequest.newBuilder()
+                                            .setKey(ZeroCopyBytes.of(from))
+                                            .setRangeEnd(ZeroCopyBytes.of(to))
+                                            .build()))
                     .kvs();
         }
 

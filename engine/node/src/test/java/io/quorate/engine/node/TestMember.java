@@ -17,6 +17,7 @@ import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -164,9 +165,14 @@ public final class TestMember implements AutoCloseable {
     }
 
     private RangeResult range(byte[] key, byte[] rangeEnd) {
-        return node.state().kv()
+        return node.state()
+                .kv()
                 .range(
-                        new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build()));
+                        new RangeQuery(
+                                RangeRequest.newBuilder()
+                                        .setKey(ZeroCopyBytes.of(key))
+                                        .setRangeEnd(ZeroCopyBytes.of(rangeEnd))
+                                        .build()));
     }
 
     String metricsText() {

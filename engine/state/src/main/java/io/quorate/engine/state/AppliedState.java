@@ -11,6 +11,7 @@ import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
+
 import java.util.concurrent.Executor;
 
 /**
@@ -44,7 +45,15 @@ final class AppliedState {
         this.v2Store = new PersistentV2Store(view);
         publish(store.applied());
         pins.advance(snapshot.compactRevision());
-        this.watches = new WatchHub(store, history, () -> snapshot, seqLock, pins, options.memory(), dispatcher);
+        this.watches =
+                new WatchHub(
+                        store,
+                        history,
+                        () -> snapshot,
+                        seqLock,
+                        pins,
+                        options.memory(),
+                        dispatcher);
     }
 
     private StateComponents loadComponents(ReadView view, LeaseStore leases) {
@@ -80,6 +89,8 @@ final class AppliedState {
     /** Changes the protocol as part of the next commit. Apply thread only. */
     void setProtocol(ClusterProtocol newProtocol) {
         protocol = newProtocol;
-        components.meta().put(ClusterProtocol.META_KEY, newProtocol.encode(), components.writer().batch());
+        components
+                .meta()
+                .put(ClusterProtocol.META_KEY, newProtocol.encode(), components.writer().batch());
     }
 }

@@ -15,13 +15,14 @@ import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
+
 import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
  * Routes each command to the component that applies it, and performs the side effects that span
- * components. The writer authorizes the command first, and publishes its changes
- * afterwards. Apply thread only.
+ * components. The writer authorizes the command first, and publishes its changes afterwards. Apply
+ * thread only.
  */
 final class CommandApplier {
     private final AppliedState state;
@@ -79,8 +80,7 @@ final class CommandApplier {
                 version.protocolVersion()
                         .ifPresent(to ->
                                 state.setProtocol(
-                                        state.protocol
-                                                .withVersion(to, position.index(), release)));
+                                        state.protocol.withVersion(to, position.index(), release)));
                 yield recordClusterChange(1);
             }
             case Command.RaiseAlarm(Alarm alarm) -> alarmResult(alarms.raise(alarm, batch));
@@ -102,8 +102,14 @@ final class CommandApplier {
             state.components.auth().requireRootUser();
             // Record the index first, so that no reader sees auth enabled together with the
             // previously recorded index.
-            state.components.meta().put(MetaStore.AUTH_ENABLED_AT_KEY,
-                    ByteBuffer.allocate(Long.BYTES).putLong(v2Store.store().index()).array(), writer.batch());
+            state.components
+                    .meta()
+                    .put(
+                            MetaStore.AUTH_ENABLED_AT_KEY,
+                            ByteBuffer.allocate(Long.BYTES)
+                                    .putLong(v2Store.store().index())
+                                    .array(),
+                            writer.batch());
         }
         return state.components
                 .auth()
@@ -146,7 +152,8 @@ final class CommandApplier {
         long previousRevision = writer.compactRevision();
         Result.Compact result = writer.apply(command);
         boolean hash =
-                state.hashPolicy.shouldHash(state.store.sizeInUse(), state.protocol.isEtcdCompatible());
+                state.hashPolicy.shouldHash(
+                        state.store.sizeInUse(), state.protocol.isEtcdCompatible());
         state.components
                 .compactor()
                 .schedule(command.request().getRevision(), previousRevision, hash, writer.batch());

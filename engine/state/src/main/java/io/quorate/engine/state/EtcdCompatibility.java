@@ -12,6 +12,7 @@ import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.Permission;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

@@ -20,6 +20,7 @@ import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.mvcc.TxnPlan;
 import io.quorate.engine.state.mvcc.TxnScanEstimate;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -184,7 +185,8 @@ public final class KvReader {
 
     /** Returns the {@link QuotaCost} of a command, with the values that it keeps. Thread-safe. */
     public long quotaCost(Command command) {
-        return QuotaCost.of(command, key -> state.seqLock.read(() -> state.snapshot.recordBytes(key)));
+        return QuotaCost.of(
+                command, key -> state.seqLock.read(() -> state.snapshot.recordBytes(key)));
     }
 
     /** Throws the errors that {@link #txn} would throw, without reading the ranges. */
@@ -207,7 +209,8 @@ public final class KvReader {
      */
     public KvHash hashKv(long revision) {
         state.hashPolicy.onHashRequest(revision, compactRevision());
-        Optional<KvHash> cachedHash = state.components.compactor().hashes().findByRevision(revision);
+        Optional<KvHash> cachedHash =
+                state.components.compactor().hashes().findByRevision(revision);
         if (cachedHash.isPresent()) return cachedHash.get().withRevision(state.snapshot.revision());
         if (revision < 0) return KvHasher.emptyHash(revision, state.snapshot);
         ReadFunction<KvHasher> newHasher =

@@ -2,6 +2,7 @@ package io.quorate.engine.state;
 
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.lease.LeaseStore;
+
 import java.util.List;
 import java.util.Optional;
 

@@ -4,6 +4,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.Member;
+
 import java.util.List;
 import java.util.Optional;
 

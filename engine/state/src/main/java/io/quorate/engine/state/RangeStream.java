@@ -10,12 +10,14 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeCursor;
 import io.quorate.engine.state.mvcc.RangeScan;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a large range in chunks, for etcd's RangeStream RPC. All chunks are read at the requested
@@ -81,8 +83,7 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
             RangeResult result = kv.range(chunkQuery, 0, KvReader.NEVER_CANCELED);
             if (headerRevision == 0) setRevision(result.revision());
             DeferredRange range = Objects.requireNonNull(result.deferred()).withOffset(offset);
-            try (PinnedReader reader =
-                    kv.openReader(range.revision(), KvReader.NEVER_CANCELED)) {
+            try (PinnedReader reader = kv.openReader(range.revision(), KvReader.NEVER_CANCELED)) {
                 RangeScan scan = RangeScan.of(reader, range);
                 RangeCursor cursor = new RangeCursor(scan, SORT_BUFFER_BYTES);
                 long bytes = cursor.encodedBytes();
@@ -122,7 +123,11 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     }
 
     private RangeQuery query(byte[] key, long limit, boolean countOnly) {
-        return query.with(chunk -> chunk.setKey(ZeroCopyBytes.of(key)).setLimit(limit).setRevision(readRevision).setCountOnly(countOnly));
+        return query.with(chunk ->
+                chunk.setKey(ZeroCopyBytes.of(key))
+                        .setLimit(limit)
+                        .setRevision(readRevision)
+                        .setCountOnly(countOnly));
     }
 
     /**

@@ -12,9 +12,11 @@ import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.v2store.V2StoreReader;
 import io.quorate.spi.storage.LogPosition;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Read-only access to the replicated state machine: an MVCC key-value store with leases, watches,
@@ -124,7 +126,8 @@ public class StateReader {
      */
     public void requirePermission(Caller caller, Command command) {
         StateComponents current = state.components;
-        new CommandAuthorizer(current.auth().state(), caller, current.leases()::keys).require(command);
+        new CommandAuthorizer(current.auth().state(), caller, current.leases()::keys)
+                .require(command);
     }
 
     /** Rejects a command that an alarm blocks, or for which the caller lacks permission. */

@@ -18,6 +18,7 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
+
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -44,9 +45,9 @@ import java.util.concurrent.Executor;
  *
  * <p>Compaction has two phases. The command makes old revisions unreadable immediately. The caller
  * then deletes their records in bounded steps between apply batches: while {@link
- * KvReader#isCompactionPending()} is true, it calls {@link #compactStep} and {@link #commit}, preferably
- * with a pause in between (etcd uses 1000 records and 10 ms). A compaction that a crash interrupts
- * resumes after the next open.
+ * KvReader#isCompactionPending()} is true, it calls {@link #compactStep} and {@link #commit},
+ * preferably with a pause in between (etcd uses 1000 records and 10 ms). A compaction that a crash
+ * interrupts resumes after the next open.
  */
 public final class StateWriter extends StateReader implements AutoCloseable {
     private final StateReader reader;
@@ -111,7 +112,9 @@ public final class StateWriter extends StateReader implements AutoCloseable {
      * are stored already, so that offline tools replay the log by the same rules.
      */
     public void setEtcdSettings(EtcdApplySettings settings) {
-        if (protocol().etcdSettings().equals(settings) && meta(ClusterProtocol.META_KEY) != null) return;
+        if (protocol().etcdSettings().equals(settings) && meta(ClusterProtocol.META_KEY) != null) {
+            return;
+        }
         state.setProtocol(protocol().withEtcdSettings(settings));
         IoThread.await(commit(StateStore.Durability.SYNC));
     }
@@ -141,9 +144,9 @@ public final class StateWriter extends StateReader implements AutoCloseable {
      * never affects the outcome of the command.
      *
      * @param inlineBytes the memory for the key-values in the result; the others are deferred (see
-     *     {@link KvReader#openReader}). 0 if no caller needs the result. The results of a transaction are
-     *     then only those of its nested transactions at all levels, in pre-order and without
-     *     content
+     *     {@link KvReader#openReader}). 0 if no caller needs the result. The results of a
+     *     transaction are then only those of its nested transactions at all levels, in pre-order
+     *     and without content
      */
     public Result apply(Command command, Caller caller, LogPosition position, long inlineBytes) {
         try {
@@ -196,7 +199,8 @@ public final class StateWriter extends StateReader implements AutoCloseable {
         Compactor compactor = state.components.compactor();
         WriteBatch batch = writer.batch();
         long finishedRevision = compactor.finishedRevision();
-        CompletableFuture<Void> commitFuture = state.store.commit(batch, state.snapshot.applied(), durability);
+        CompletableFuture<Void> commitFuture =
+                state.store.commit(batch, state.snapshot.applied(), durability);
         writer.onCommitted();
         compactor.committed();
         if (finishedRevision > committedCompactRevision) {
@@ -249,7 +253,8 @@ public final class StateWriter extends StateReader implements AutoCloseable {
         long targetRevision = state.components.compactor().targetRevision();
         return kv().isCompactionPending()
                 && targetRevision > state.pins.oldestRevision()
-                && (state.watches.blocksCompaction(targetRevision) || !state.pins.tryAdvance(targetRevision));
+                && (state.watches.blocksCompaction(targetRevision)
+                        || !state.pins.tryAdvance(targetRevision));
     }
 
     /**

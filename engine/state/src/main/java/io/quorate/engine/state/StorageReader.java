@@ -44,7 +44,8 @@ public final class StorageReader {
      */
     public long quotaBytes() {
         long retainedBytes =
-                state.components.compactor().retainedTombstoneBytes() + state.v2Store.store().historyRecordBytes();
+                state.components.compactor().retainedTombstoneBytes()
+                        + state.v2Store.store().historyRecordBytes();
         return Math.max(0, state.store.sizeInUse() - retainedBytes);
     }
 

@@ -7,6 +7,7 @@ import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.quorate.engine.state;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -33,11 +34,13 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The single writer of the MVCC store. It applies each command's changes to the key index, and adds
@@ -50,10 +53,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteTxn {
     private static final RangeResult NOT_REQUESTED = new RangeResult(0, List.of(), false, 0);
-    private static final Result.OpResult NESTED_SUCCESS =
-            new Result.Txn(0, true, List.of());
-    private static final Result.OpResult NESTED_FAILURE =
-            new Result.Txn(0, false, List.of());
+    private static final Result.OpResult NESTED_SUCCESS = new Result.Txn(0, true, List.of());
+    private static final Result.OpResult NESTED_FAILURE = new Result.Txn(0, false, List.of());
 
     /** The heap size of a change without its record: batch operation, cache slot, watch event. */
     private static final int CHANGE_OVERHEAD_BYTES = 256;
@@ -172,7 +173,9 @@ final class WriteTxn {
 
     /** Advances the compact revision. {@link Compactor} deletes the records later. */
     Result.Compact apply(Command.Compact compact) {
-        if (compact.request().getRevision() <= compactRevision) throw EtcdError.COMPACTED.exception();
+        if (compact.request().getRevision() <= compactRevision) {
+            throw EtcdError.COMPACTED.exception();
+        }
         if (compact.request().getRevision() > revision) throw EtcdError.FUTURE_REVISION.exception();
         compactRevision = compact.request().getRevision();
         return new Result.Compact(revision);
@@ -189,7 +192,7 @@ final class WriteTxn {
      */
     Result.Done apply(Command.LeaseRevoke revoke) {
         long id = revoke.request().getID();
- if (!leases.exists(id)) throw EtcdError.LEASE_NOT_FOUND.exception();
+        if (!leases.exists(id)) throw EtcdError.LEASE_NOT_FOUND.exception();
         for (byte[] key : leases.keys(id)) {
             delete(Objects.requireNonNull(KeyIndex.get(index.root(), key)));
         }
@@ -291,12 +294,9 @@ final class WriteTxn {
                     switch (op) {
                         case Command.RangeOp(RangeQuery query) ->
                                 new Result.RangeOpResult(newReadTxn(records).range(query, budget));
-                        case Command.Put put ->
-                                put(put, records, budget);
-                        case Command.DeleteRange delete ->
-                                delete(delete, records, budget);
-                        case Command.Txn nested ->
-                                executeNested(nested, outcomes, records, budget);
+                        case Command.Put put -> put(put, records, budget);
+                        case Command.DeleteRange delete -> delete(delete, records, budget);
+                        case Command.Txn nested -> executeNested(nested, outcomes, records, budget);
                         case Command.EmptyOp ignored -> throw TxnPlan.emptyOpException();
                     };
             if (!budget.skipsReads()) results.add(result);
@@ -311,7 +311,7 @@ final class WriteTxn {
             InlineBudget budget) {
         boolean succeeded = outcomes.next();
         return new Result.Txn(
-                        0, succeeded, execute(txn.branch(succeeded), outcomes, records, budget));
+                0, succeeded, execute(txn.branch(succeeded), outcomes, records, budget));
     }
 
     private static List<Result.OpResult> nestedOutcomes(TxnPlan plan) {
@@ -324,8 +324,10 @@ final class WriteTxn {
 
     private Result.Put put(Command.Put put, RecordReader records, InlineBudget budget) {
         PutRequest request = put.request();
- byte[] key = put.key();
- RangeResult previous = request.getPrevKv() ? newReadTxn(records).range(RangeQuery.single(key), budget)
+        byte[] key = put.key();
+        RangeResult previous =
+                request.getPrevKv()
+                        ? newReadTxn(records).range(RangeQuery.single(key), budget)
                         : NOT_REQUESTED;
         KeyValue previousKv = null;
         if (request.getIgnoreValue() || request.getIgnoreLease()) {
@@ -334,8 +336,12 @@ final class WriteTxn {
             if (previousEntry != null) previousKv = readTxn.load(previousEntry);
         }
         // TxnPlan.checkPut has verified that the key exists if a flag needs it.
-        ByteString value = request.getIgnoreValue() ? ZeroCopyBytes.of(requireNonNull(previousKv).value()) : request.getValue();
-        long lease = request.getIgnoreLease() ? requireNonNull(previousKv).lease() : request.getLease();
+        ByteString value =
+                request.getIgnoreValue()
+                        ? ZeroCopyBytes.of(requireNonNull(previousKv).value())
+                        : request.getValue();
+        long lease =
+                request.getIgnoreLease() ? requireNonNull(previousKv).lease() : request.getLease();
         prepareChange();
         index.put(key, newestEntry -> newVersion(key, newestEntry, value, lease));
         return new Result.Put(

@@ -2,6 +2,7 @@ package io.quorate.engine.state;
 
 import static io.quorate.engine.state.Requests.EMPTY;
 import static io.quorate.engine.state.Requests.bytes;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,15 +16,17 @@ import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Tests commands whose changes do not fit in one batch of the store. */
 class LargeCommandTest {
@@ -40,10 +43,14 @@ class LargeCommandTest {
     static Stream<Command> commands() {
         List<Command.Op> puts =
                 IntStream.range(0, KEY_COUNT)
-                        .<Command.Op>mapToObj(i -> new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(key(i))).setIgnoreValue(true).build()))
+                        .<Command.Op>mapToObj(i ->
+                                new Command.Put(
+                                        PutRequest.newBuilder()
+                                                .setKey(ZeroCopyBytes.of(key(i)))
+                                                .setIgnoreValue(true)
+                                                .build()))
                         .toList();
-        List<Command.Op> deletes =
-                List.of(Requests.delete("k", "k07"), Requests.delete("k", "l"));
+        List<Command.Op> deletes = List.of(Requests.delete("k", "k07"), Requests.delete("k", "l"));
         return Stream.of(
                 Requests.delete("k", "l"),
                 new Command.LeaseRevoke(LEASE_ID),

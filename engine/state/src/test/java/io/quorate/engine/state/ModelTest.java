@@ -13,6 +13,13 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,11 +30,6 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Model-based test: runs random commands and reads against both the state machine and a {@link
@@ -131,8 +133,13 @@ class ModelTest {
         Object expected = resultOrError(() -> model.apply(command));
         Object actual =
                 resultOrError(() ->
-                        state.kv().load(
-                                state.apply(command, Caller.ANONYMOUS, position, inlineBytes())));
+                        state.kv()
+                                .load(
+                                        state.apply(
+                                                command,
+                                                Caller.ANONYMOUS,
+                                                position,
+                                                inlineBytes())));
         assertSameOutcome(expected, actual, () -> DeepToString.of(command));
         assertEquals(position, state.applied());
         assertEquals(model.revision(), state.revision());
@@ -157,7 +164,10 @@ class ModelTest {
         assertSameOutcome(
                 resultOrError(() -> model.range(query)),
                 resultOrError(() ->
-                        state.kv().load(state.kv().range(query, inlineBytes(), () -> false), () -> false)),
+                        state.kv()
+                                .load(
+                                        state.kv().range(query, inlineBytes(), () -> false),
+                                        () -> false)),
                 () -> DeepToString.of(query));
     }
 
@@ -174,7 +184,9 @@ class ModelTest {
                 resultOrError(
                         () -> isHashCached ? model.compactionHash(revision) : model.hash(revision));
         assertSameOutcome(
-                expected, resultOrError(() -> state.kv().hashKv(revision)), () -> "hash at " + revision);
+                expected,
+                resultOrError(() -> state.kv().hashKv(revision)),
+                () -> "hash at " + revision);
     }
 
     private void commit(Durability durability) {

@@ -15,6 +15,7 @@ import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -43,8 +44,14 @@ final class RandomRequests {
             case 2 ->
                     new Command.LeaseCheckpoint(
                             List.of(
-                                    LeaseCheckpoint.newBuilder().setID(randomLeaseId()).setRemainingTTL(random.nextInt(9)).build(),
-                                    LeaseCheckpoint.newBuilder().setID(randomLeaseId()).setRemainingTTL(5).build()));
+                                    LeaseCheckpoint.newBuilder()
+                                            .setID(randomLeaseId())
+                                            .setRemainingTTL(random.nextInt(9))
+                                            .build(),
+                                    LeaseCheckpoint.newBuilder()
+                                            .setID(randomLeaseId())
+                                            .setRemainingTTL(5)
+                                            .build()));
             default -> new Command.LeaseRevoke(randomLeaseId());
         };
     }
@@ -91,11 +98,27 @@ final class RandomRequests {
     }
 
     RangeQuery query(ReferenceModel model) {
-        return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomKey())).setRangeEnd(ZeroCopyBytes.of(randomRangeEnd())).setLimit(random.nextInt(3) == 0 ? random.nextInt(12) - 1 : 0).setRevision(random.nextBoolean() ? revision(model) : 0).setSortOrder(random.nextBoolean()
-                        ? SortOrder.NONE
-                        : SortOrder.forNumber(random.nextInt(3))).setSortTarget(random.nextBoolean()
-                        ? SortTarget.KEY
-                        : SortTarget.forNumber(random.nextInt(5))).setKeysOnly(random.nextInt(5) == 0).setCountOnly(random.nextInt(8) == 0).setMinModRevision(randomRevisionFilter(model)).setMaxModRevision(randomRevisionFilter(model)).setMinCreateRevision(randomRevisionFilter(model)).setMaxCreateRevision(randomRevisionFilter(model)).build());
+        return new RangeQuery(
+                RangeRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(randomKey()))
+                        .setRangeEnd(ZeroCopyBytes.of(randomRangeEnd()))
+                        .setLimit(random.nextInt(3) == 0 ? random.nextInt(12) - 1 : 0)
+                        .setRevision(random.nextBoolean() ? revision(model) : 0)
+                        .setSortOrder(
+                                random.nextBoolean()
+                                        ? SortOrder.NONE
+                                        : SortOrder.forNumber(random.nextInt(3)))
+                        .setSortTarget(
+                                random.nextBoolean()
+                                        ? SortTarget.KEY
+                                        : SortTarget.forNumber(random.nextInt(5)))
+                        .setKeysOnly(random.nextInt(5) == 0)
+                        .setCountOnly(random.nextInt(8) == 0)
+                        .setMinModRevision(randomRevisionFilter(model))
+                        .setMaxModRevision(randomRevisionFilter(model))
+                        .setMinCreateRevision(randomRevisionFilter(model))
+                        .setMaxCreateRevision(randomRevisionFilter(model))
+                        .build());
     }
 
     /**
@@ -135,12 +158,29 @@ final class RandomRequests {
         byte[] value = new byte[random.nextInt(40)];
         random.nextBytes(value);
         boolean ignoreValue = random.nextInt(8) == 0;
-        return new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(randomKey())).setValue(ZeroCopyBytes.of(ignoreValue && random.nextInt(10) > 0 ? new byte[0] : value)).setLease(random.nextInt(3) == 0 ? randomLeaseId() : 0).setPrevKv(random.nextInt(3) == 0).setIgnoreValue(ignoreValue).setIgnoreLease(random.nextInt(8) == 0).build());
+        return new Command.Put(
+                PutRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(randomKey()))
+                        .setValue(
+                                ZeroCopyBytes.of(
+                                        ignoreValue && random.nextInt(10) > 0
+                                                ? new byte[0]
+                                                : value))
+                        .setLease(random.nextInt(3) == 0 ? randomLeaseId() : 0)
+                        .setPrevKv(random.nextInt(3) == 0)
+                        .setIgnoreValue(ignoreValue)
+                        .setIgnoreLease(random.nextInt(8) == 0)
+                        .build());
     }
 
     private Command.DeleteRange randomDelete() {
         byte[] end = random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0];
-        return new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomKey())).setRangeEnd(ZeroCopyBytes.of(end)).setPrevKv(random.nextInt(3) == 0).build());
+        return new Command.DeleteRange(
+                DeleteRangeRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(randomKey()))
+                        .setRangeEnd(ZeroCopyBytes.of(end))
+                        .setPrevKv(random.nextInt(3) == 0)
+                        .build());
     }
 
     private Command.Txn randomTxn(ReferenceModel model, int depth) {
@@ -171,6 +211,12 @@ final class RandomRequests {
                         : random.nextLong(model.revision() + 1);
         byte[] value = new byte[random.nextInt(3)];
         random.nextBytes(value);
-        return Requests.compare(randomKey(), random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0], target, CompareResult.forNumber(random.nextInt(4)), random.nextInt(3) == 0 ? 0 : numericValue, value);
+        return Requests.compare(
+                randomKey(),
+                random.nextInt(3) == 0 ? randomRangeEnd() : new byte[0],
+                target,
+                CompareResult.forNumber(random.nextInt(4)),
+                random.nextInt(3) == 0 ? 0 : numericValue,
+                value);
     }
 }

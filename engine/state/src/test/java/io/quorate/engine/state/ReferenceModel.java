@@ -16,6 +16,7 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.RevisionKey;
+
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -141,12 +142,16 @@ final class ReferenceModel {
     }
 
     private static boolean passesFilters(KeyValue kv, RangeQuery query) {
-        if (query.request().getMaxModRevision() != 0 && kv.modRevision() > query.request().getMaxModRevision()) return false;
-        if (query.request().getMinModRevision() != 0 && kv.modRevision() < query.request().getMinModRevision()) return false;
-        if (query.request().getMaxCreateRevision() != 0 && kv.createRevision() > query.request().getMaxCreateRevision()) {
+        if (query.request().getMaxModRevision() != 0
+                && kv.modRevision() > query.request().getMaxModRevision()) return false;
+        if (query.request().getMinModRevision() != 0
+                && kv.modRevision() < query.request().getMinModRevision()) return false;
+        if (query.request().getMaxCreateRevision() != 0
+                && kv.createRevision() > query.request().getMaxCreateRevision()) {
             return false;
         }
-        return query.request().getMinCreateRevision() == 0 || kv.createRevision() >= query.request().getMinCreateRevision();
+        return query.request().getMinCreateRevision() == 0
+                || kv.createRevision() >= query.request().getMinCreateRevision();
     }
 
     private static Comparator<KeyValue> comparator(RangeQuery query) {
@@ -158,7 +163,9 @@ final class ReferenceModel {
                     case MOD -> Comparator.comparingLong(KeyValue::modRevision);
                     case VALUE -> (a, b) -> Arrays.compareUnsigned(a.value(), b.value());
                 };
-        return query.request().getSortOrder() == SortOrder.DESCEND ? comparator.reversed() : comparator;
+        return query.request().getSortOrder() == SortOrder.DESCEND
+                ? comparator.reversed()
+                : comparator;
     }
 
     private static KeyValue withoutValue(KeyValue kv) {
@@ -173,9 +180,13 @@ final class ReferenceModel {
 
     private Result grant(Command.LeaseGrant grant) {
         if (grant.request().getID() == 0) throw EtcdError.LEASE_NOT_FOUND.exception();
-        if (grant.request().getTTL() > 9_000_000_000L) throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
+        if (grant.request().getTTL() > 9_000_000_000L) {
+            throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
+        }
         if (leases.containsKey(grant.request().getID())) throw EtcdError.LEASE_EXISTS.exception();
-        leases.put(grant.request().getID(), new Lease(grant.request().getID(), grant.request().getTTL(), 0));
+        leases.put(
+                grant.request().getID(),
+                new Lease(grant.request().getID(), grant.request().getTTL(), 0));
         return new Result.LeaseGrant(revision, grant.request().getID(), grant.request().getTTL());
     }
 
@@ -220,11 +231,15 @@ final class ReferenceModel {
     private Result.Put put(Command.Put put) {
         StoredRecord previousRecord =
                 visibleRecords(put.key(), new byte[0], currentRevision()).get(put.key());
-        byte[] value = put.request().getIgnoreValue() ? previousRecord.value : put.request().getValue().toByteArray();
+        byte[] value =
+                put.request().getIgnoreValue()
+                        ? previousRecord.value
+                        : put.request().getValue().toByteArray();
         long mainRevision = revision + 1;
         long createRevision = previousRecord == null ? mainRevision : previousRecord.createRevision;
         long version = previousRecord == null ? 1 : previousRecord.version + 1;
-        long lease = put.request().getIgnoreLease() ? previousRecord.lease : put.request().getLease();
+        long lease =
+                put.request().getIgnoreLease() ? previousRecord.lease : put.request().getLease();
         records.add(
                 new StoredRecord(
                         put.key(),
@@ -298,10 +313,8 @@ final class ReferenceModel {
                     switch (op) {
                         case Command.RangeOp(var query) -> new Result.RangeOpResult(range(query));
                         case Command.Put put -> put(put);
-                        case Command.DeleteRange delete ->
-                                delete(delete);
-                        case Command.Txn inner ->
-                                executeTxn(inner, branchChoices);
+                        case Command.DeleteRange delete -> delete(delete);
+                        case Command.Txn inner -> executeTxn(inner, branchChoices);
                         case Command.EmptyOp() -> throw new AssertionError();
                     });
         }
@@ -310,7 +323,11 @@ final class ReferenceModel {
 
     private boolean evaluate(Compare compare) {
         Collection<StoredRecord> visibleRecords =
-                visibleRecords(ZeroCopyBytes.of(compare.getKey()), ZeroCopyBytes.of(compare.getRangeEnd()), revision).values();
+                visibleRecords(
+                                ZeroCopyBytes.of(compare.getKey()),
+                                ZeroCopyBytes.of(compare.getRangeEnd()),
+                                revision)
+                        .values();
         if (visibleRecords.isEmpty()) {
             return compare.getTarget() != CompareTarget.VALUE
                     && evaluate(compare, new StoredRecord(null, 0, 0, true, 0, 0, null, 0));
@@ -325,15 +342,17 @@ final class ReferenceModel {
                     case CREATE -> Long.compare(entry.createRevision, compare.getCreateRevision());
                     case MOD -> Long.compare(entry.mainRevision, compare.getModRevision());
                     case LEASE -> Long.compare(entry.lease, compare.getLease());
- case UNRECOGNIZED -> 0;
-                    case VALUE -> Arrays.compareUnsigned(entry.value, ZeroCopyBytes.of(compare.getValue()));
+                    case UNRECOGNIZED -> 0;
+                    case VALUE ->
+                            Arrays.compareUnsigned(
+                                    entry.value, ZeroCopyBytes.of(compare.getValue()));
                 };
         return switch (compare.getResult()) {
             case EQUAL -> comparison == 0;
             case NOT_EQUAL -> comparison != 0;
             case GREATER -> comparison > 0;
             case LESS -> comparison < 0;
- case UNRECOGNIZED -> true;
+            case UNRECOGNIZED -> true;
         };
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.engine.state;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
@@ -10,6 +11,7 @@ import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
+
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -49,20 +51,29 @@ public final class Requests {
         return new Command.Txn(compares, success, failure);
     }
 
-
-
     public static Command.Op op(RangeQuery query) {
         return new Command.RangeOp(query);
     }
 
-
-    public static Compare compare(String key, CompareTarget target, CompareResult relation, long numericValue) {
+    public static Compare compare(
+            String key, CompareTarget target, CompareResult relation, long numericValue) {
         return compare(bytes(key), EMPTY, target, relation, numericValue, EMPTY);
     }
 
     /** Returns a compare with the one of the two operands that its target uses. */
-    public static Compare compare(byte[] key, byte[] rangeEnd, CompareTarget target, CompareResult relation, long numericValue, byte[] value) {
-        var compare = Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).setTarget(target).setResult(relation);
+    public static Compare compare(
+            byte[] key,
+            byte[] rangeEnd,
+            CompareTarget target,
+            CompareResult relation,
+            long numericValue,
+            byte[] value) {
+        var compare =
+                Compare.newBuilder()
+                        .setKey(ZeroCopyBytes.of(key))
+                        .setRangeEnd(ZeroCopyBytes.of(rangeEnd))
+                        .setTarget(target)
+                        .setResult(relation);
         switch (target) {
             case VERSION -> compare.setVersion(numericValue);
             case CREATE -> compare.setCreateRevision(numericValue);
@@ -73,9 +84,13 @@ public final class Requests {
         return compare.build();
     }
 
-    public static Compare compareValue(
-            String key, CompareResult relation, String value) {
-        return Compare.newBuilder().setKey(ByteString.copyFromUtf8(key)).setTarget(CompareTarget.VALUE).setResult(relation).setValue(ByteString.copyFromUtf8(value)).build();
+    public static Compare compareValue(String key, CompareResult relation, String value) {
+        return Compare.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setTarget(CompareTarget.VALUE)
+                .setResult(relation)
+                .setValue(ByteString.copyFromUtf8(value))
+                .build();
     }
 
     public static QueryBuilder get(String key) {
@@ -151,7 +166,21 @@ public final class Requests {
         }
 
         public RangeQuery build() {
-            return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(end)).setLimit(limit).setRevision(revision).setSortOrder(order).setSortTarget(target).setKeysOnly(keysOnly).setCountOnly(countOnly).setMinModRevision(revisionBounds[0]).setMaxModRevision(revisionBounds[1]).setMinCreateRevision(revisionBounds[2]).setMaxCreateRevision(revisionBounds[3]).build());
+            return new RangeQuery(
+                    RangeRequest.newBuilder()
+                            .setKey(ZeroCopyBytes.of(key))
+                            .setRangeEnd(ZeroCopyBytes.of(end))
+                            .setLimit(limit)
+                            .setRevision(revision)
+                            .setSortOrder(order)
+                            .setSortTarget(target)
+                            .setKeysOnly(keysOnly)
+                            .setCountOnly(countOnly)
+                            .setMinModRevision(revisionBounds[0])
+                            .setMaxModRevision(revisionBounds[1])
+                            .setMinCreateRevision(revisionBounds[2])
+                            .setMaxCreateRevision(revisionBounds[3])
+                            .build());
         }
     }
 }

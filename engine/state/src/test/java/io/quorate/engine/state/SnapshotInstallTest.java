@@ -5,6 +5,7 @@ import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.range;
 import static io.quorate.engine.state.Requests.text;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,6 +28,14 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,12 +51,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Installs snapshots repeatedly while reads and watches are running. Each write sets ten keys to
@@ -76,8 +79,7 @@ class SnapshotInstallTest {
                 StateStore followerStore = backend.open(subdirectory("behind"), executor);
                 StateWriter leader = StateWriter.open(leaderStore, NO_CACHE);
                 StateWriter follower =
-                        StateWriter.open(
-                                followerStore, NO_CACHE, task -> executor.execute(task))) {
+                        StateWriter.open(followerStore, NO_CACHE, task -> executor.execute(task))) {
             Semaphore available = new Semaphore(0);
             try (WatchStream stream = follower.watches().open(available::release)) {
                 List<Future<?>> tasks = new ArrayList<>();
@@ -188,7 +190,8 @@ class SnapshotInstallTest {
 
     private static void assertRangeIsConsistent(
             StateWriter state, long requestedRevision, long minRevision) {
-        RangeResult result = state.kv().range(range("k", "l").atRevision(requestedRevision).build());
+        RangeResult result =
+                state.kv().range(range("k", "l").atRevision(requestedRevision).build());
         assertTrue(result.revision() >= minRevision);
         if (result.kvs().isEmpty()) return;
         assertEquals(KEY_COUNT, result.kvs().size());
@@ -277,7 +280,8 @@ class SnapshotInstallTest {
             List<String> seenValues = new ArrayList<>();
             Consumer<RangeStream.Chunk> readValues =
                     chunk ->
-                            follower.kv().load(chunk.result(), () -> false)
+                            follower.kv()
+                                    .load(chunk.result(), () -> false)
                                     .kvs()
                                     .forEach(kv -> seenValues.add(text(kv.value())));
             readValues.accept(stream.next());

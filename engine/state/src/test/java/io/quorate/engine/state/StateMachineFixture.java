@@ -6,19 +6,33 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.compat.ClusterProtocol;
+import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
+
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A state machine on a fake store. The fixture assigns log positions automatically. */
+/**
+ * A state machine in native mode on a fake store. The fixture assigns log positions automatically.
+ */
 public final class StateMachineFixture implements AutoCloseable {
     public FakeStateStore store = new FakeStateStore();
-    public StateWriter state = StateWriter.open(store);
+    public StateWriter state = openNative(store);
     private long lastLogIndex;
+
+    private static StateWriter openNative(FakeStateStore store) {
+        StateWriter writer = StateWriter.open(store);
+        if (writer.meta(ClusterProtocol.META_KEY) == null) {
+            writer.state.setProtocol(
+                    new ClusterProtocol(ClusterProtocol.NATIVE, 0, 0, EtcdApplySettings.DEFAULT));
+        }
+        return writer;
+    }
 
     public Result apply(Command command) {
         return state.apply(command, nextPosition());
@@ -90,20 +104,22 @@ public final class StateMachineFixture implements AutoCloseable {
 
     private void reopen() {
         state.close();
-        state = StateWriter.open(store);
+        state = openNative(store);
         lastLogIndex = store.applied().index();
     }
 
     public void assertRejected(EtcdError error, Command command) {
         long revision = state.revision();
-        List<String> stateBefore = List.of(content(0), String.valueOf(state.kv().compactRevision()));
+        List<String> stateBefore =
+                List.of(content(0), String.valueOf(state.kv().compactRevision()));
         LogPosition position = nextPosition();
         EtcdException exception =
                 assertThrows(EtcdException.class, () -> state.apply(command, position));
         assertEquals(error, exception.error());
         assertEquals(position, state.applied());
         assertEquals(revision, state.revision());
-        assertEquals(stateBefore, List.of(content(0), String.valueOf(state.kv().compactRevision())));
+        assertEquals(
+                stateBefore, List.of(content(0), String.valueOf(state.kv().compactRevision())));
     }
 
     public void assertRejected(EtcdError error, Requests.QueryBuilder query) {

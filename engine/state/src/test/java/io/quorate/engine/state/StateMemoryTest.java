@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
-import java.util.List;
-import java.util.stream.IntStream;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.stream.IntStream;
 
 /** Tests {@link StateWriter#memoryBytes()}, and the compact form of the keys of a lease. */
 class StateMemoryTest {
@@ -27,8 +29,7 @@ class StateMemoryTest {
     }
 
     private void put(String key, long lease) {
-        fixture.apply(
-                new Command.Put(Requests.bytes(key), Requests.EMPTY, lease));
+        fixture.apply(new Command.Put(Requests.bytes(key), Requests.EMPTY, lease));
     }
 
     @Test

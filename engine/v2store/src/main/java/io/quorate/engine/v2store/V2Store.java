@@ -5,11 +5,13 @@ import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Lookup;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2StoreEvent.Action;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The store behind etcd's v2 API: a tree of directories and files, with an event history and

@@ -1,6 +1,7 @@
 package io.quorate.engine.v2store;
 
 import io.quorate.engine.v2store.V2Result.Lookup;
+
 import java.util.Optional;
 import java.util.OptionalLong;
 

@@ -11,6 +11,9 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -18,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RaftLog} implemented as a segmented write-ahead log (WAL). See {@link WalFormat} for the
@@ -36,9 +38,7 @@ import org.jspecify.annotations.Nullable;
  * dirty pages.
  */
 public final class FileRaftLog implements RaftLog {
-    /**
-     * The on-disk format version.
-     */
+    /** The on-disk format version. */
     private static final int FORMAT = 2;
 
     private static final String PLUGIN_NAME = "file";
@@ -159,7 +159,7 @@ public final class FileRaftLog implements RaftLog {
         WalHeadMarker head = WalHeadMarker.find(io, directory);
         if (FormatMarker.find(io, directory).isPresent()) {
             formatMarker.verifyOrCreate(io, directory);
- if (head == null) throw missingFileError(directory, "*.head");
+            if (head == null) throw missingFileError(directory, "*.head");
             DirectoryLock.recover(io, directory);
             return head;
         }

@@ -3,12 +3,14 @@ package io.quorate.backend.file.wal;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes groups to the end of the WAL. It owns the write position, rolls to new segments, maintains
@@ -25,7 +27,7 @@ final class SegmentWriter {
     private final Consumer<WalSegment> onNewSegment;
 
     private @Nullable WalSegment currentSegment; // null until the first batch of a new log
-    
+
     private WalHeadMarker head;
     // Set after a failed roll: a newer segment may exist on disk that records the current segment's
     // end offset, so nothing more may be appended to the current segment.

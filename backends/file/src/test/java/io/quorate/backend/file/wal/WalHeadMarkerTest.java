@@ -1,6 +1,7 @@
 package io.quorate.backend.file.wal;
 
 import static io.quorate.backend.file.FaultyBackends.intercept;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,6 +14,9 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,7 +24,6 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Test;
 
 /** Tests the head marker and segment rollover. */
 class WalHeadMarkerTest {
@@ -46,7 +49,6 @@ class WalHeadMarkerTest {
             assertEquals(100, fsyncCount.get());
         }
     }
-
 
     /** An interrupted copy into a preallocated file produces this kind of corruption. */
     @Test

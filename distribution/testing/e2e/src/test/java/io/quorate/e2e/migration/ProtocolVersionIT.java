@@ -5,21 +5,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.Map;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
 
 /** Runs this build together with etcd, and with clusters of unsupported versions. */
 @Tag("ci")
@@ -33,7 +36,6 @@ final class ProtocolVersionIT {
     void closeClients() {
         cluster.close();
     }
-
 
     @Test
     @Tag("PK-23")
@@ -64,7 +66,11 @@ final class ProtocolVersionIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"3.8.0,0,it has version 3.8.0", "3.7.0,99,uses protocol version 99", "3.7.0,2,no longer supports"})
+    @CsvSource({
+        "3.8.0,0,it has version 3.8.0",
+        "3.7.0,99,uses protocol version 99",
+        "3.7.0,2,no longer supports"
+    })
     @Tag("DG-02")
     void joiningAnUnsupportedClusterFailsBeforeTheFirstMessage(
             String clusterVersion, String protocolVersion, String expectedError)
@@ -104,7 +110,6 @@ final class ProtocolVersionIT {
         }
     }
 
-
     private static int version(Member member) {
         return (int) member.metric("quorate_cluster_protocol_version");
     }
@@ -112,5 +117,4 @@ final class ProtocolVersionIT {
     private static void awaitVersion(Member member, int version) {
         Cluster.await(() -> version(member) == version, member::diagnostics);
     }
-
 }

@@ -11,6 +11,7 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;

@@ -8,6 +8,7 @@ import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+
 import java.util.List;
 
 /** The state machine that a restore replays into. It is never synced. Not thread-safe. */
@@ -61,7 +62,8 @@ final class ScratchState implements AutoCloseable {
     void reclaim() {
         if (state.kv().isCompactionPending()
                 && bytesSinceCompaction
-                        > Math.max(MIN_BYTES_BETWEEN_COMPACTIONS, state.storage().sizeInUse() / 4)) {
+                        > Math.max(
+                                MIN_BYTES_BETWEEN_COMPACTIONS, state.storage().sizeInUse() / 4)) {
             compactAndCommit();
         }
         HeapGuard.check();

@@ -13,11 +13,13 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.admission.AdmissionRequest;
 import io.quorate.spi.admission.AdmissionRequest.Keyspace;
 import io.quorate.spi.admission.Write;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The one path from the client APIs to the proposer. If admission plugins are enabled, a command
@@ -131,7 +133,9 @@ public final class AdmissionGate {
 
     private void requirePermission(Command command, Caller caller) {
         AuthState auth = state.auth();
-        if (auth.enabled()) new CommandAuthorizer(auth, caller, state.leases()::keys).require(command);
+        if (auth.enabled()) {
+            new CommandAuthorizer(auth, caller, state.leases()::keys).require(command);
+        }
     }
 
     private void requireNoEtcdMember() {

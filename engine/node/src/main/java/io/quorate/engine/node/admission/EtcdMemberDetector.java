@@ -4,6 +4,7 @@ import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.peer.PeerHttpClient;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Member;
+
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -56,7 +57,10 @@ public final class EtcdMemberDetector {
     /** Returns the ID of a current member that is known to run etcd. Does not block. */
     OptionalLong findEtcdMember() {
         if (etcdIds.isEmpty() || !state.protocol().isEtcdCompatible()) return OptionalLong.empty();
-        return state.membership().members().stream().mapToLong(Member::id).filter(etcdIds::contains).findFirst();
+        return state.membership().members().stream()
+                .mapToLong(Member::id)
+                .filter(etcdIds::contains)
+                .findFirst();
     }
 
     /** Called at each Raft tick. */

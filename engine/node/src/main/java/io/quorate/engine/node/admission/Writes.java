@@ -8,6 +8,7 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.admission.Write;
+
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,7 +36,10 @@ final class Writes {
                     writes.add(
                             put.request().getIgnoreValue()
                                     ? Write.touch(put.key(), put.request().getLease() != 0)
-                                    : Write.put(put.key(), ZeroCopyBytes.of(put.request().getValue()), put.request().getLease() != 0));
+                                    : Write.put(
+                                            put.key(),
+                                            ZeroCopyBytes.of(put.request().getValue()),
+                                            put.request().getLease() != 0));
             case Command.DeleteRange delete ->
                     writes.add(Write.delete(delete.key(), delete.rangeEnd()));
             case Command.Txn txn -> {
@@ -49,8 +53,8 @@ final class Writes {
     }
 
     private void addWrite(Command.Op op) {
- if (op instanceof Command write) add(write);
- }
+        if (op instanceof Command write) add(write);
+    }
 
     private void add(V2Command command) {
         switch (command) {

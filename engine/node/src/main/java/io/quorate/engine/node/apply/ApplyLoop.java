@@ -3,6 +3,7 @@ package io.quorate.engine.node.apply;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.EntryDecoder;
@@ -32,6 +33,9 @@ import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -44,7 +48,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop that applies committed entries to the state machine. It commits each batch before
@@ -513,13 +516,14 @@ public final class ApplyLoop implements EventLoop {
     private void complete(Completion completion) {
         if (completion.rejection != null) {
             proposals.reject(completion.proposal, completion.rejection);
-        } else if (completion.proposal.command()
-                        instanceof Command.Compact(var compact) && compact.getPhysical()) {
+        } else if (completion.proposal.command() instanceof Command.Compact(var compact)
+                && compact.getPhysical()) {
             // A physical compaction completes when the records are deleted, which may take longer
             // than the request timeout.
             if (!proposals.detach(completion.proposal)) return;
             CompletableFuture<Result> future = completion.proposal.future();
-            state.kv().whenCompacted(compact.getRevision())
+            state.kv()
+                    .whenCompacted(compact.getRevision())
                     .whenComplete((done, thrown) -> {
                         if (thrown == null) future.complete(completion.result);
                         else future.completeExceptionally(EtcdError.STOPPED.exception());

@@ -19,6 +19,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.CompactionReport;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.LogIdentity;
+
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -114,7 +115,8 @@ public final class ApplyObserver {
     /** Reloads the gauges after a snapshot has replaced the state store. */
     void onSnapshotApplied(StateReader state) {
         metrics.reloadStateGauges(identity.memberId(), state);
-        state.membership().clusterVersion()
+        state.membership()
+                .clusterVersion()
                 .filter(version -> !version.equals(clusterVersion))
                 .ifPresent(this::onClusterVersionChanged);
     }

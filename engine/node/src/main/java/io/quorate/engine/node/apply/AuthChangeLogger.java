@@ -5,6 +5,7 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.model.Permission;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
@@ -18,25 +19,42 @@ final class AuthChangeLogger {
         switch (command) {
             case AuthCommand.Enable enable -> LOG.log(INFO, "enabled authentication");
             case AuthCommand.Disable disable -> LOG.log(INFO, "disabled authentication");
-            case AuthCommand.UserAdd add -> log("added a user", "user-name", add.request().getName());
-            case AuthCommand.UserDelete(var delete) -> log("deleted a user", "user-name", delete.getName());
+            case AuthCommand.UserAdd add ->
+                    log("added a user", "user-name", add.request().getName());
+            case AuthCommand.UserDelete(var delete) ->
+                    log("deleted a user", "user-name", delete.getName());
             case AuthCommand.UserChangePassword change ->
                     log("changed a password of a user", "user-name", change.request().getName());
             case AuthCommand.UserGrantRole(var grant) ->
-                    log("granted a role to a user", "user-name", grant.getUser(), "added-role-name", grant.getRole());
+                    log(
+                            "granted a role to a user",
+                            "user-name",
+                            grant.getUser(),
+                            "added-role-name",
+                            grant.getRole());
             case AuthCommand.UserRevokeRole(var revoke) ->
-                    log("revoked a role from a user", "user-name", revoke.getName(), "revoked-role-name", revoke.getRole());
+                    log(
+                            "revoked a role from a user",
+                            "user-name",
+                            revoke.getName(),
+                            "revoked-role-name",
+                            revoke.getRole());
             case AuthCommand.RoleAdd(var add) -> log("created a role", "role-name", add.getName());
-            case AuthCommand.RoleDelete(var delete) -> log("deleted a role", "role-name", delete.getRole());
+            case AuthCommand.RoleDelete(var delete) ->
+                    log("deleted a role", "role-name", delete.getRole());
             case AuthCommand.RoleGrantPermission grant ->
                     grant.permission()
-                            .ifPresent(
-                                    permission -> logPermissionGranted(grant.request().getName(), permission));
+                            .ifPresent(permission ->
+                                    logPermissionGranted(grant.request().getName(), permission));
             case AuthCommand.RoleRevokePermission(var revoke) ->
                     log(
                             "revoked a permission on range",
                             "role-name",
-                            revoke.getRole(), "key", revoke.getKey().toStringUtf8(), "range-end", revoke.getRangeEnd().toStringUtf8());
+                            revoke.getRole(),
+                            "key",
+                            revoke.getKey().toStringUtf8(),
+                            "range-end",
+                            revoke.getRangeEnd().toStringUtf8());
             case AuthCommand.Authenticate authenticate -> {}
             case AuthCommand.ExternalLogin login -> {}
             case AuthCommand.Status status -> {}

@@ -8,6 +8,7 @@ import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.mvcc.CompactionReport;
+
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -138,7 +139,10 @@ public final class CompactionScheduler {
         pacing = state.kv().isCompactionPending();
         if (report.isPresent()) {
             observer.onCompacted(
-                    report.get(), now - scanStartNanos, state.storage().sizeOnDisk(), state.storage().sizeInUse());
+                    report.get(),
+                    now - scanStartNanos,
+                    state.storage().sizeOnDisk(),
+                    state.storage().sizeInUse());
             return 0;
         }
         long pauseNanos = pacer.endStep(now, now - start, behind);

@@ -15,6 +15,7 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
+
 import java.util.List;
 import java.util.function.Predicate;
 

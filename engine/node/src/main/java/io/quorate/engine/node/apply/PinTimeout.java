@@ -1,6 +1,7 @@
 package io.quorate.engine.node.apply;
 
 import io.quorate.engine.state.StateWriter;
+
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.codec;
 
 import static io.quorate.engine.state.model.UnknownFields.discard;
+
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.CodedInputStream;
@@ -9,6 +10,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
+
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
@@ -38,13 +40,15 @@ import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes commands as log entry data in etcd's {@code InternalRaftRequest} format, so that etcd's
@@ -52,7 +56,6 @@ import org.jspecify.annotations.Nullable;
  * MembershipChangeCodec}.
  */
 public final class CommandCodec {
-    
 
     /**
      * Maximum nesting of protobuf messages in an entry; a nested transaction takes two levels.
@@ -161,32 +164,48 @@ public final class CommandCodec {
     }
 
     private static void encode(AuthCommand command, InternalRaftRequest.Builder request) {
- switch (command) {
-case AuthCommand.Enable _ -> request.setAuthEnable(AuthEnableRequest.getDefaultInstance());
-case AuthCommand.Disable _ -> request.setAuthDisable(AuthDisableRequest.getDefaultInstance());
-case AuthCommand.Status _ -> request.setAuthStatus(AuthStatusRequest.getDefaultInstance());
-case AuthCommand.UserList _ -> request.setAuthUserList(AuthUserListRequest.getDefaultInstance());
-case AuthCommand.RoleList _ -> request.setAuthRoleList(AuthRoleListRequest.getDefaultInstance());
-case AuthCommand.Authenticate(var user, var prefix) -> request.setAuthenticate(InternalAuthenticateRequest.newBuilder().setName(user).setSimpleToken(prefix));
-// ExternalUserCodec encodes the other components.
-case AuthCommand.ExternalLogin login -> encode(new AuthCommand.Authenticate(login.user(), login.tokenPrefix()), request);
-case AuthCommand.UserDelete(var message) -> request.setAuthUserDelete(discard(message));
-case AuthCommand.UserGrantRole(var message) -> request.setAuthUserGrantRole(discard(message));
-case AuthCommand.UserRevokeRole(var message) -> request.setAuthUserRevokeRole(discard(message));
-case AuthCommand.UserGet(var message) -> request.setAuthUserGet(discard(message));
-case AuthCommand.UserAdd(var message) -> request.setAuthUserAdd(discard(message));
-case AuthCommand.UserChangePassword(var message) -> request.setAuthUserChangePassword(discard(message));
-case AuthCommand.RoleAdd(var message) -> request.setAuthRoleAdd(discard(message));
-case AuthCommand.RoleDelete(var message) -> request.setAuthRoleDelete(discard(message));
-case AuthCommand.RoleGet(var message) -> request.setAuthRoleGet(discard(message));
-case AuthCommand.RoleRevokePermission(var message) -> request.setAuthRoleRevokePermission(discard(message));
-case AuthCommand.RoleGrantPermission(var message) -> {
- var grant = discard(message).toBuilder();
- if (message.hasPerm()) grant.setPerm(discard(message.getPerm()));
- request.setAuthRoleGrantPermission(grant);
-}
-}
-}
+        switch (command) {
+            case AuthCommand.Enable _ ->
+                    request.setAuthEnable(AuthEnableRequest.getDefaultInstance());
+            case AuthCommand.Disable _ ->
+                    request.setAuthDisable(AuthDisableRequest.getDefaultInstance());
+            case AuthCommand.Status _ ->
+                    request.setAuthStatus(AuthStatusRequest.getDefaultInstance());
+            case AuthCommand.UserList _ ->
+                    request.setAuthUserList(AuthUserListRequest.getDefaultInstance());
+            case AuthCommand.RoleList _ ->
+                    request.setAuthRoleList(AuthRoleListRequest.getDefaultInstance());
+            case AuthCommand.Authenticate(var user, var prefix) ->
+                    request.setAuthenticate(
+                            InternalAuthenticateRequest.newBuilder()
+                                    .setName(user)
+                                    .setSimpleToken(prefix));
+            // ExternalUserCodec encodes the other components.
+            case AuthCommand.ExternalLogin login ->
+                    encode(
+                            new AuthCommand.Authenticate(login.user(), login.tokenPrefix()),
+                            request);
+            case AuthCommand.UserDelete(var message) -> request.setAuthUserDelete(discard(message));
+            case AuthCommand.UserGrantRole(var message) ->
+                    request.setAuthUserGrantRole(discard(message));
+            case AuthCommand.UserRevokeRole(var message) ->
+                    request.setAuthUserRevokeRole(discard(message));
+            case AuthCommand.UserGet(var message) -> request.setAuthUserGet(discard(message));
+            case AuthCommand.UserAdd(var message) -> request.setAuthUserAdd(discard(message));
+            case AuthCommand.UserChangePassword(var message) ->
+                    request.setAuthUserChangePassword(discard(message));
+            case AuthCommand.RoleAdd(var message) -> request.setAuthRoleAdd(discard(message));
+            case AuthCommand.RoleDelete(var message) -> request.setAuthRoleDelete(discard(message));
+            case AuthCommand.RoleGet(var message) -> request.setAuthRoleGet(discard(message));
+            case AuthCommand.RoleRevokePermission(var message) ->
+                    request.setAuthRoleRevokePermission(discard(message));
+            case AuthCommand.RoleGrantPermission(var message) -> {
+                var grant = discard(message).toBuilder();
+                if (message.hasPerm()) grant.setPerm(discard(message.getPerm()));
+                request.setAuthRoleGrantPermission(grant);
+            }
+        }
+    }
 
     /** Returns entry data that requires at least a cluster protocol version, from 1 to 127. */
     public static byte[] withRequiredProtocol(byte[] data, int version) {
@@ -233,7 +252,10 @@ case AuthCommand.RoleGrantPermission(var message) -> {
             throw new UnsupportedEntryException("the cluster protocol version " + version);
         }
         // A log can have passed through version 2, all of whose entries have the same effect at 3.
-        int supported = version == ClusterProtocol.ETCD ? ClusterProtocol.ETCD : Math.max((int) version, ClusterProtocol.NATIVE);
+        int supported =
+                version == ClusterProtocol.ETCD
+                        ? ClusterProtocol.ETCD
+                        : Math.max((int) version, ClusterProtocol.NATIVE);
         return new Command.ClusterVersion(request.getVer(), OptionalInt.of(supported));
     }
 
@@ -405,8 +427,9 @@ case AuthCommand.RoleGrantPermission(var message) -> {
 
     private static InternalRaftRequest parse(Parser<InternalRaftRequest> parser, byte[] data)
             throws InvalidProtocolBufferException {
-        // Values stay in the entry, which is never modified, until they are copied to their records.
- CodedInputStream in = ZeroCopyBytes.of(data).newCodedInput();
+        // Values stay in the entry, which is never modified, until they are copied to their
+        // records.
+        CodedInputStream in = ZeroCopyBytes.of(data).newCodedInput();
         in.enableAliasing(true);
         in.setRecursionLimit(MAX_MESSAGE_DEPTH);
         InternalRaftRequest request = parser.parseFrom(in);
@@ -456,13 +479,15 @@ case AuthCommand.RoleGrantPermission(var message) -> {
     private static Command decodeCommand(InternalRaftRequest request)
             throws InvalidProtocolBufferException {
         if (request.hasPut()) return new Command.Put(request.getPut());
-if (request.hasDeleteRange()) return new Command.DeleteRange(request.getDeleteRange());
-if (request.hasTxn()) return new Command.Txn(request.getTxn());
-if (request.hasCompaction()) return new Command.Compact(request.getCompaction());
-if (request.hasLeaseGrant()) return new Command.LeaseGrant(request.getLeaseGrant());
-if (request.hasLeaseRevoke()) return new Command.LeaseRevoke(request.getLeaseRevoke());
-if (request.hasLeaseCheckpoint()) return new Command.LeaseCheckpoint(request.getLeaseCheckpoint());
-if (request.hasClusterMemberAttrSet()) {
+        if (request.hasDeleteRange()) return new Command.DeleteRange(request.getDeleteRange());
+        if (request.hasTxn()) return new Command.Txn(request.getTxn());
+        if (request.hasCompaction()) return new Command.Compact(request.getCompaction());
+        if (request.hasLeaseGrant()) return new Command.LeaseGrant(request.getLeaseGrant());
+        if (request.hasLeaseRevoke()) return new Command.LeaseRevoke(request.getLeaseRevoke());
+        if (request.hasLeaseCheckpoint()) {
+            return new Command.LeaseCheckpoint(request.getLeaseCheckpoint());
+        }
+        if (request.hasClusterMemberAttrSet()) {
             ClusterMemberAttrSetRequest setRequest = request.getClusterMemberAttrSet();
             Attributes attributes = setRequest.getMemberAttributes();
             return new Command.MemberAttributes(
@@ -485,7 +510,7 @@ if (request.hasClusterMemberAttrSet()) {
             return new Command.V2Write(V2CommandCodec.decode(request.getV2()));
         }
         AuthCommand auth = decodeAuth(request);
- if (auth != null) return auth;
+        if (auth != null) return auth;
         if (request.toBuilder().clearID().clearHeader().build().getSerializedSize() == 0) {
             throw new InvalidProtocolBufferException("the request has no operation");
         }
@@ -497,31 +522,45 @@ if (request.hasClusterMemberAttrSet()) {
     }
 
     /** Returns the auth command in a request, or null if it holds another kind of command. */
- private static @Nullable AuthCommand decodeAuth(InternalRaftRequest request) {
- if (request.hasAuthenticate()) {
- InternalAuthenticateRequest login = request.getAuthenticate();
- return new AuthCommand.Authenticate(login.getName(), login.getSimpleToken());
- }
-if (request.hasAuthEnable()) return new AuthCommand.Enable();
-if (request.hasAuthDisable()) return new AuthCommand.Disable();
-if (request.hasAuthStatus()) return new AuthCommand.Status();
-if (request.hasAuthUserAdd()) return new AuthCommand.UserAdd(request.getAuthUserAdd());
-if (request.hasAuthUserDelete()) return new AuthCommand.UserDelete(request.getAuthUserDelete());
-if (request.hasAuthUserChangePassword()) return new AuthCommand.UserChangePassword(request.getAuthUserChangePassword());
-if (request.hasAuthUserGrantRole()) return new AuthCommand.UserGrantRole(request.getAuthUserGrantRole());
-if (request.hasAuthUserRevokeRole()) return new AuthCommand.UserRevokeRole(request.getAuthUserRevokeRole());
-if (request.hasAuthUserGet()) return new AuthCommand.UserGet(request.getAuthUserGet());
-if (request.hasAuthUserList()) return new AuthCommand.UserList();
-if (request.hasAuthRoleAdd()) return new AuthCommand.RoleAdd(request.getAuthRoleAdd());
-if (request.hasAuthRoleDelete()) return new AuthCommand.RoleDelete(request.getAuthRoleDelete());
-if (request.hasAuthRoleGrantPermission()) return new AuthCommand.RoleGrantPermission(request.getAuthRoleGrantPermission());
-if (request.hasAuthRoleRevokePermission()) return new AuthCommand.RoleRevokePermission(request.getAuthRoleRevokePermission());
-if (request.hasAuthRoleGet()) return new AuthCommand.RoleGet(request.getAuthRoleGet());
-if (request.hasAuthRoleList()) return new AuthCommand.RoleList();
-return null;
-}
+    private static @Nullable AuthCommand decodeAuth(InternalRaftRequest request) {
+        if (request.hasAuthenticate()) {
+            InternalAuthenticateRequest login = request.getAuthenticate();
+            return new AuthCommand.Authenticate(login.getName(), login.getSimpleToken());
+        }
+        if (request.hasAuthEnable()) return new AuthCommand.Enable();
+        if (request.hasAuthDisable()) return new AuthCommand.Disable();
+        if (request.hasAuthStatus()) return new AuthCommand.Status();
+        if (request.hasAuthUserAdd()) return new AuthCommand.UserAdd(request.getAuthUserAdd());
+        if (request.hasAuthUserDelete()) {
+            return new AuthCommand.UserDelete(request.getAuthUserDelete());
+        }
+        if (request.hasAuthUserChangePassword()) {
+            return new AuthCommand.UserChangePassword(request.getAuthUserChangePassword());
+        }
+        if (request.hasAuthUserGrantRole()) {
+            return new AuthCommand.UserGrantRole(request.getAuthUserGrantRole());
+        }
+        if (request.hasAuthUserRevokeRole()) {
+            return new AuthCommand.UserRevokeRole(request.getAuthUserRevokeRole());
+        }
+        if (request.hasAuthUserGet()) return new AuthCommand.UserGet(request.getAuthUserGet());
+        if (request.hasAuthUserList()) return new AuthCommand.UserList();
+        if (request.hasAuthRoleAdd()) return new AuthCommand.RoleAdd(request.getAuthRoleAdd());
+        if (request.hasAuthRoleDelete()) {
+            return new AuthCommand.RoleDelete(request.getAuthRoleDelete());
+        }
+        if (request.hasAuthRoleGrantPermission()) {
+            return new AuthCommand.RoleGrantPermission(request.getAuthRoleGrantPermission());
+        }
+        if (request.hasAuthRoleRevokePermission()) {
+            return new AuthCommand.RoleRevokePermission(request.getAuthRoleRevokePermission());
+        }
+        if (request.hasAuthRoleGet()) return new AuthCommand.RoleGet(request.getAuthRoleGet());
+        if (request.hasAuthRoleList()) return new AuthCommand.RoleList();
+        return null;
+    }
 
- private static AlarmRequest encode(AlarmRequest.AlarmAction action, Alarm alarm) {
+    private static AlarmRequest encode(AlarmRequest.AlarmAction action, Alarm alarm) {
         return AlarmRequest.newBuilder()
                 .setAction(action)
                 .setMemberID(alarm.memberId())
@@ -535,12 +574,6 @@ return null;
                 ? new Command.RaiseAlarm(alarm)
                 : new Command.ClearAlarm(alarm);
     }
-
-
-
-
-
-
 
     private static TxnRequest encode(Command.Txn txn) {
         TxnRequest.Builder request = TxnRequest.newBuilder();
@@ -556,24 +589,15 @@ return null;
         return request.build();
     }
 
-
     private static RequestOp encode(Command.Op op) {
         RequestOp.Builder request = RequestOp.newBuilder();
         switch (op) {
             case Command.RangeOp(RangeQuery query) -> request.setRequestRange(query.request());
- case Command.Put(var put) -> request.setRequestPut(discard(put));
- case Command.DeleteRange(var delete) -> request.setRequestDeleteRange(discard(delete));
- case Command.Txn txn -> request.setRequestTxn(encode(txn));
+            case Command.Put(var put) -> request.setRequestPut(discard(put));
+            case Command.DeleteRange(var delete) -> request.setRequestDeleteRange(discard(delete));
+            case Command.Txn txn -> request.setRequestTxn(encode(txn));
             case Command.EmptyOp empty -> {}
         }
         return request.build();
     }
-
-
-
-
-
-
-
-
 }

@@ -3,6 +3,7 @@ package io.quorate.engine.node.codec;
 import static java.lang.System.Logger.Level.WARNING;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.raft.protocol.Entry;

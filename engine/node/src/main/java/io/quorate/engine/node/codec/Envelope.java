@@ -1,20 +1,19 @@
 package io.quorate.engine.node.codec;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.engine.raft.protocol.Message;
 
 /**
  * A Raft message with Quorate's extensions to etcd's wire format (ADR 24).
  *
  * @param restricted whether the message is encoded with a type that etcd discards
- * @param requestedVersion the cluster protocol version that the sender requests, or {@link #NO_VERSION}
+ * @param requestedVersion the cluster protocol version that the sender requests, or {@link
+ *     #NO_VERSION}
  * @param identity the cluster identity that the sender knows (ADR 41), or no bytes
  */
 public record Envelope(
-        Message message,
-        boolean restricted,
-        int requestedVersion,
-        ByteString identity) {
+        Message message, boolean restricted, int requestedVersion, ByteString identity) {
     /** Denotes an absent version field. */
     public static final int NO_VERSION = -1;
 

@@ -3,11 +3,13 @@ package io.quorate.engine.node.codec;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.quorate.engine.node.codec.CommandCodec.Request;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Caller;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.codec;
 
 import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.CodedInputStream;
@@ -10,10 +11,12 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
+
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.state.command.Command;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.AbstractList;

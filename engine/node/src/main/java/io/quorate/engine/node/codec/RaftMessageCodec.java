@@ -9,11 +9,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
+
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.raft.protocol.Snapshot;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +27,8 @@ import java.util.List;
  *
  * <p>The type is written first, so that a transport can inspect it. Numeric fields are written even
  * if they are 0, as in etcd 3.5 and 3.6, and are optional when decoding. The responses of storage
- * messages are local and are not encoded. An {@link Envelope} adds two fields, which etcd
- * ignores, and may add an offset to the type.
+ * messages are local and are not encoded. An {@link Envelope} adds two fields, which etcd ignores,
+ * and may add an offset to the type.
  */
 public final class RaftMessageCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -48,7 +50,7 @@ public final class RaftMessageCodec {
     private static final int VOTE = 13 << 3 | VARINT;
 
     // The tags of Quorate's own fields, which take two bytes.
-    
+
     private static final int REQUESTED_VERSION = 1001 << 3 | VARINT;
     private static final int IDENTITY = 1002 << 3 | BYTES;
 
@@ -96,7 +98,6 @@ public final class RaftMessageCodec {
                 encodedSize(message)
                         + snapshotBytes
                         + (identity.isEmpty() ? 0 : 2 + computeBytesSizeNoTag(identity))
-                        
                         + versionSize(envelope.requestedVersion());
         byte[] bytes = new byte[Math.toIntExact(size)];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -123,7 +124,7 @@ public final class RaftMessageCodec {
             writeField(out, REJECT_HINT, message.rejectHint());
             writeField(out, CONTEXT, message.context());
             writeField(out, VOTE, message.vote());
-            
+
             writeVersion(out, REQUESTED_VERSION, envelope.requestedVersion());
             if (!identity.isEmpty()) {
                 out.writeBytes(WireFormat.getTagFieldNumber(IDENTITY), identity);
@@ -238,7 +239,7 @@ public final class RaftMessageCodec {
     private static Envelope readMessage(CodedInputStream in) throws IOException {
         MessageType type = null;
         boolean restricted = false;
-        
+
         int requestedVersion = Envelope.NO_VERSION;
         ByteString identity = ByteString.EMPTY;
         long to = 0;
@@ -282,7 +283,7 @@ public final class RaftMessageCodec {
                 case REJECT_HINT -> rejectHint = in.readUInt64();
                 case CONTEXT -> context = in.readByteArray();
                 case VOTE -> vote = in.readUInt64();
-                
+
                 case REQUESTED_VERSION -> requestedVersion = in.readUInt32();
                 case IDENTITY -> identity = in.readBytes();
                 default -> in.skipField(tag);

@@ -3,6 +3,9 @@ package io.quorate.engine.node.lease;
 import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -11,7 +14,6 @@ import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the deadlines of all leases during one term of leadership. It is discarded when leadership
@@ -180,7 +182,11 @@ final class LeaseExpiryQueue {
             long remainingSeconds =
                     (timer.deadline() - now + NANOS_PER_SECOND - 1) / NANOS_PER_SECOND;
             if (remainingSeconds < timer.ttl()) {
-                dueCheckpoints.add(LeaseCheckpoint.newBuilder().setID(timer.id()).setRemainingTTL(remainingSeconds).build());
+                dueCheckpoints.add(
+                        LeaseCheckpoint.newBuilder()
+                                .setID(timer.id())
+                                .setRemainingTTL(remainingSeconds)
+                                .build());
             }
             scheduleCheckpoint(timer, remainingSeconds, now);
         }

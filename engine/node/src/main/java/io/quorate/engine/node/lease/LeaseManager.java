@@ -6,6 +6,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

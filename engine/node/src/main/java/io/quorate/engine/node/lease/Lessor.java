@@ -15,6 +15,9 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -30,7 +33,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Expires leases on the leader. Deadlines are local to the leader and are never replicated; only
@@ -211,12 +213,12 @@ public final class Lessor implements EventLoop {
             return;
         }
         if (command instanceof Command.LeaseGrant(var grant)) {
- long id = grant.getID();
- long ttl = grant.getTTL();
+            long id = grant.getID();
+            long ttl = grant.getTTL();
             long now = nanoTime.getAsLong();
             queue.track(new Lease(id, ttl, 0), now + ttl * NANOS_PER_SECOND, now);
         } else if (command instanceof Command.LeaseRevoke(var revoke)) {
- long id = revoke.getID();
+            long id = revoke.getID();
             queue.untrack(id);
         }
     }
@@ -298,7 +300,8 @@ public final class Lessor implements EventLoop {
         // Clear the checkpoint first, or the next leader would resume from the TTL before the
         // renewal.
         var clearCheckpoint =
-                new Command.LeaseCheckpoint(List.of(LeaseCheckpoint.newBuilder().setID(timer.id()).build()));
+                new Command.LeaseCheckpoint(
+                        List.of(LeaseCheckpoint.newBuilder().setID(timer.id()).build()));
         return host.propose(clearCheckpoint, queue.term())
                 .thenCompose(done -> renewNow(queue, timer, deadline));
     }

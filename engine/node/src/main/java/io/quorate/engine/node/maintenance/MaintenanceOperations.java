@@ -11,6 +11,7 @@ import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.StorageException;
+
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
@@ -141,7 +142,8 @@ public final class MaintenanceOperations {
 
     /** Waits for a running compaction, so that defragmentation frees the space of its records. */
     private void awaitCompaction() {
-        state.kv().whenCompacted(state.kv().compactRevision())
+        state.kv()
+                .whenCompacted(state.kv().compactRevision())
                 .orTimeout(COMPACTION_WAIT_SECONDS, TimeUnit.SECONDS)
                 .exceptionally(thrown -> null)
                 .join();

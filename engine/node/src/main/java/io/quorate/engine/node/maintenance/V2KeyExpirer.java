@@ -3,6 +3,7 @@ package io.quorate.engine.node.maintenance;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2StoreReader;
+
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;

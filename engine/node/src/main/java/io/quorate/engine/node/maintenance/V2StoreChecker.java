@@ -6,6 +6,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.v2store.V2StoreHash;
 import io.quorate.engine.v2store.V2StoreReader;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.ConfStates;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
@@ -19,6 +20,7 @@ import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -208,7 +210,8 @@ public record Bootstrap(
         }
         if (applied.index() > 0 && state.meta(ClusterProtocol.META_KEY) == null) {
             // Only version 1 stored no record.
-            throw new StorageException.IncompatibleFormatException(ClusterProtocol.unsupportedMessage(1));
+            throw new StorageException.IncompatibleFormatException(
+                    ClusterProtocol.unsupportedMessage(1));
         }
         // Checked before the log is reset, so that another member's state store cannot destroy
         // entries. A removed member may start once more, to report its removal.
@@ -272,7 +275,8 @@ public record Bootstrap(
     /** Tests whether the state store lists a member, as current or as removed. */
     private static boolean isCurrentOrRemovedMember(StateReader state, long memberId) {
         return state.membership().isRemoved(memberId)
-                || state.membership().members().stream().anyMatch(member -> member.id() == memberId);
+                || state.membership().members().stream()
+                        .anyMatch(member -> member.id() == memberId);
     }
 
     /**

@@ -1,12 +1,14 @@
 package io.quorate.engine.node.membership;
 
 import com.google.protobuf.ByteString;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The random identity of a cluster, as far as one member knows it: the ID of each member's data

@@ -11,6 +11,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.model.DowngradeInfo;
+
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +79,8 @@ public final class ClusterVersionMonitor {
         if (downgrade.enabled()) proposeVersionIfNeeded(downgrade.targetVersion(), true);
         else if (!state.protocol().isEtcdCompatible()) {
             proposeVersionIfNeeded(ServerVersion.CLUSTER, false);
-        } else if (state.membership().etcdReleaseLine() == EtcdReleaseLine.EARLIER && isLeader.getAsBoolean()) {
+        } else if (state.membership().etcdReleaseLine() == EtcdReleaseLine.EARLIER
+                && isLeader.getAsBoolean()) {
             proposeLowestPeerVersion();
         }
     }
@@ -106,7 +108,9 @@ public final class ClusterVersionMonitor {
 
     /** Returns the cluster version to set together with a protocol version. */
     private String clusterVersionAt(int protocolVersion) {
-        if (state.membership().downgrade().enabled()) return state.membership().downgrade().targetVersion();
+        if (state.membership().downgrade().enabled()) {
+            return state.membership().downgrade().targetVersion();
+        }
         return protocolVersion == ClusterProtocol.ETCD
                 ? state.protocol().etcdClusterVersion().orElse(ServerVersion.CLUSTER)
                 : ServerVersion.CLUSTER;

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.membership;
 
 import io.quorate.engine.state.model.Member;
+
 import java.util.List;
 
 /**
@@ -12,7 +13,6 @@ import java.util.List;
 public record ExistingCluster(long clusterId, List<Member> members) {
     /** The header of a response to {@code GET /members} that gives the cluster protocol version. */
     public static final String PROTOCOL_HEADER = "X-Quorate-Protocol-Version";
-
 
     public ExistingCluster {
         members = List.copyOf(members);

@@ -5,6 +5,7 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.RaftLog;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

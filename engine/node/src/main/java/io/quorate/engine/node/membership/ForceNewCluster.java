@@ -13,6 +13,7 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.RaftLog;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +90,9 @@ public final class ForceNewCluster {
                 MembershipChangeCodec.readChanges(
                         log, state.applied().index() + 1, log.lastIndex());
         Map<Long, Member> members = new TreeMap<>();
-        state.membership().membersAfter(changes).forEach(member -> members.put(member.id(), member));
+        state.membership()
+                .membersAfter(changes)
+                .forEach(member -> members.put(member.id(), member));
         return members;
     }
 }

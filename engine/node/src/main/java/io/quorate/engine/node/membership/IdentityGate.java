@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.codec.Envelope;
 import io.quorate.engine.node.config.NodeConfig;
@@ -15,6 +16,7 @@ import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.StateReader;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
+
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -137,7 +139,8 @@ public final class IdentityGate {
         return waitTicks.get() > 0
                 && state.membership().members().size() == 1
                 && (startedWithoutEntries
-                        || identity.listsAny(id -> id != memberId && !state.membership().isRemoved(id)));
+                        || identity.listsAny(
+                                id -> id != memberId && !state.membership().isRemoved(id)));
     }
 
     /** Restarts the wait, if it is in progress, because an unknown peer has connected. */

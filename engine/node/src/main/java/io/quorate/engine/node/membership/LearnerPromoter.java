@@ -13,6 +13,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
+
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;

@@ -10,6 +10,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
+
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -246,7 +247,9 @@ public final class ReconfigValidator {
 
     /** Returns the member with the given ID. */
     public Optional<Member> member(long id) {
-        return state.membership().members().stream().filter(member -> member.id() == id).findFirst();
+        return state.membership().members().stream()
+                .filter(member -> member.id() == id)
+                .findFirst();
     }
 
     private EtcdException logRejection(String operation, long id, EtcdError error) {

@@ -8,6 +8,7 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseMetrics;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.Alarm;
+
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -188,7 +189,9 @@ public final class NodeMetrics {
      */
     public void reloadStateGauges(long localId, StateReader state) {
         Set<Gauge> activeGauges = new HashSet<>();
-        state.membership().members().forEach(member -> activeGauges.add(knownPeerGauge(localId, member.id())));
+        state.membership()
+                .members()
+                .forEach(member -> activeGauges.add(knownPeerGauge(localId, member.id())));
         state.alarms().forEach(alarm -> activeGauges.add(alarmGauge(alarm)));
         stateGauges.forEach(gauge -> gauge.set(activeGauges.contains(gauge) ? 1 : 0));
     }

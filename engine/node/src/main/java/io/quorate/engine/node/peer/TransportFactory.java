@@ -3,7 +3,9 @@ package io.quorate.engine.node.peer;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Transport;
+
 import java.util.Optional;
+
 import javax.net.ssl.SSLSocketFactory;
 
 /** Opens the peer transport of a member once its ID is known. */
@@ -25,7 +27,6 @@ public interface TransportFactory {
     default boolean supportsEtcdPeers() {
         return false;
     }
-
 
     /** Returns the snapshot format for cluster protocol version 0. */
     default SnapshotFormat etcdSnapshotFormat() {

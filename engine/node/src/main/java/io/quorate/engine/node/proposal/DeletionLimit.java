@@ -9,6 +9,7 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Node;
 import io.quorate.engine.v2store.V2NodeVisitor;
 import io.quorate.engine.v2store.V2Result;
+
 import java.util.List;
 
 /**
@@ -45,7 +46,8 @@ final class DeletionLimit implements V2NodeVisitor {
         switch (command) {
             case Command.DeleteRange delete -> {
                 RangeQuery query = RangeQuery.range(delete.key(), delete.rangeEnd()).withKeysOnly();
-                RangeResult range = state.kv().range(query, Math.max(1, remainingBytes), () -> false);
+                RangeResult range =
+                        state.kv().range(query, Math.max(1, remainingBytes), () -> false);
                 if (range.deferred() != null) remainingBytes = -1;
                 for (KeyValue kv : range.kvs()) charge(kv.key().length);
             }

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.proposal;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.EntryDecoder;
@@ -20,6 +21,7 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Path;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.spi.storage.StorageException;
+
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;

@@ -8,6 +8,7 @@ import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.compat.ClusterProtocol;
+
 import java.util.Optional;
 
 /**

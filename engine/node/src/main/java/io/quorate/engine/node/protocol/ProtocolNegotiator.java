@@ -8,6 +8,7 @@ import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
+
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -68,7 +69,6 @@ public final class ProtocolNegotiator {
         return request != null && request.version == Envelope.NO_VERSION;
     }
 
-
     boolean hasEtcdPeer() {
         return peerRequests.keySet().stream().anyMatch(this::isEtcdPeer);
     }
@@ -77,7 +77,8 @@ public final class ProtocolNegotiator {
      * Returns the version that the leader should set, or empty to keep the current one.
      *
      * <p>A change needs a request from every member that has ever started, with two exceptions. A
-     * new cluster does not wait for silent members. All members support version 0, so one request suffices to return to it.
+     * new cluster does not wait for silent members. All members support version 0, so one request
+     * suffices to return to it.
      */
     public OptionalInt nextVersion() {
         int currentVersion = state.protocol().version();
@@ -87,17 +88,20 @@ public final class ProtocolNegotiator {
             if (member.id() == memberId) continue;
             PeerRequest request = peerRequests.get(member.id());
             if (request == null) {
-                unanimous &= member.clientUrls().isEmpty() || state.membership().clusterVersion().isEmpty();
+                unanimous &=
+                        member.clientUrls().isEmpty()
+                                || state.membership().clusterVersion().isEmpty();
             } else if (!ClusterProtocol.isSupported(Math.min(request.version, requestedVersion))) {
-// The peer runs etcd, or has no version in common with this member.
- unanimous = false;
+                // The peer runs etcd, or has no version in common with this member.
+                unanimous = false;
             } else {
                 lowestVersion = Math.min(lowestVersion, request.version);
             }
         }
         boolean change =
                 lowestVersion == ClusterProtocol.ETCD
-                        ? currentVersion != ClusterProtocol.ETCD : lowestVersion > currentVersion && unanimous;
+                        ? currentVersion != ClusterProtocol.ETCD
+                        : lowestVersion > currentVersion && unanimous;
         return change ? OptionalInt.of(lowestVersion) : OptionalInt.empty();
     }
 

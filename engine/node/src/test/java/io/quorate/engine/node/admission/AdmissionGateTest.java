@@ -4,11 +4,13 @@ import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.putCommand;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.node.Node;
@@ -24,15 +26,17 @@ import io.quorate.engine.v2store.V2Command.Precondition;
 import io.quorate.spi.admission.AdmissionController;
 import io.quorate.spi.admission.AdmissionRequest;
 import io.quorate.spi.admission.Verdict;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class AdmissionGateTest {
@@ -77,9 +81,14 @@ class AdmissionGateTest {
     @Test
     void bothBranchesOfNestedTransactionsAreReviewed() {
         enable(NEVER, this::rejectAll);
-        var touch = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("b")).setLease(7).setIgnoreValue(true).build());
-        var delete =
-                new Command.DeleteRange(bytes("c"), bytes("d"));
+        var touch =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("b"))
+                                .setLease(7)
+                                .setIgnoreValue(true)
+                                .build());
+        var delete = new Command.DeleteRange(bytes("c"), bytes("d"));
         var nested = txn(List.of(touch), List.of(delete));
         Command txn = txn(List.of(putCommand("a", "1")), List.of(nested));
         assertEquals(EtcdError.ADMISSION_DENIED, errorOf(node.propose(txn)));
@@ -174,10 +183,7 @@ class AdmissionGateTest {
         Caller alice = enableAuth();
         enable(NEVER, this::rejectAll);
         Command put = putCommand("other", "1");
-        Command txn =
-                txn(
-                        List.of(putCommand("own", "1")),
-                        List.of(putCommand("other", "1")));
+        Command txn = txn(List.of(putCommand("own", "1")), List.of(putCommand("other", "1")));
         assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.propose(put, alice)));
         assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.propose(txn, alice)));
         assertEquals(EtcdError.USER_EMPTY, errorOf(node.propose(put)));
@@ -230,7 +236,8 @@ class AdmissionGateTest {
     }
 
     private static Command grant(String key) {
-        return new AuthCommand.RoleGrantPermission("writer", new Permission(Permission.READWRITE, bytes(key), NONE));
+        return new AuthCommand.RoleGrantPermission(
+                "writer", new Permission(Permission.READWRITE, bytes(key), NONE));
     }
 
     private Caller enableAuth() {

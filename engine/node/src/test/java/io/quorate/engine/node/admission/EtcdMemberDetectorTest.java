@@ -2,6 +2,7 @@ package io.quorate.engine.node.admission;
 
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.TestMember.putCommand;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.metrics.MetricRegistry;
@@ -17,6 +18,11 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.admission.AdmissionController;
 import io.quorate.spi.admission.Verdict;
 import io.quorate.spi.storage.LogPosition;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,9 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 
 /** Tests the gate of member 1 in a cluster of three at protocol version 0. */
 class EtcdMemberDetectorTest {

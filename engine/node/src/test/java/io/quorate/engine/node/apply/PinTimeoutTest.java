@@ -10,9 +10,11 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.mvcc.RevisionPins.Pin;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
-import java.util.concurrent.TimeUnit;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
 
 class PinTimeoutTest {
     /** The clock overflows during each test. */

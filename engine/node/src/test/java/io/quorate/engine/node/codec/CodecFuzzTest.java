@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
@@ -34,6 +35,7 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -85,26 +87,45 @@ class CodecFuzzTest {
     }
 
     static List<byte[]> commandSeeds() {
-        var put = new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(KEY)).setValue(ZeroCopyBytes.of(KEY)).setLease(7).setPrevKv(true).build());
+        var put =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ZeroCopyBytes.of(KEY))
+                                .setValue(ZeroCopyBytes.of(KEY))
+                                .setLease(7)
+                                .setPrevKv(true)
+                                .build());
         var compare =
-                Compare.newBuilder().setKey(ZeroCopyBytes.of(KEY)).setTarget(CompareTarget.MOD).setResult(CompareResult.LESS).setModRevision(5).build();
+                Compare.newBuilder()
+                        .setKey(ZeroCopyBytes.of(KEY))
+                        .setTarget(CompareTarget.MOD)
+                        .setResult(CompareResult.LESS)
+                        .setModRevision(5)
+                        .build();
         var range = new Command.RangeOp(RangeQuery.single(KEY));
         var nestedTxn = new Command.Txn(List.of(), List.of(range), List.of());
         return Stream.<Command>of(
                         put,
-                        new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(KEY)).setPrevKv(true).build()),
-                        new Command.Txn(
-                                List.of(compare),
-                                List.of(put),
-                                List.of(nestedTxn)),
+                        new Command.DeleteRange(
+                                DeleteRangeRequest.newBuilder()
+                                        .setKey(ZeroCopyBytes.of(KEY))
+                                        .setPrevKv(true)
+                                        .build()),
+                        new Command.Txn(List.of(compare), List.of(put), List.of(nestedTxn)),
                         new Command.LeaseGrant(7, 60),
-                        new Command.LeaseCheckpoint(List.of(LeaseCheckpoint.newBuilder().setID(7).setRemainingTTL(30).build())),
+                        new Command.LeaseCheckpoint(
+                                List.of(
+                                        LeaseCheckpoint.newBuilder()
+                                                .setID(7)
+                                                .setRemainingTTL(30)
+                                                .build())),
                         new Command.MemberAttributes(1, "a", List.of("http://a:2379")),
                         new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE)),
                         new Command.V2Write(new V2Command.Set("/1/a", "b", false, 0, false, 1)),
                         new AuthCommand.UserAdd("alice", "", true),
                         new AuthCommand.ExternalLogin("ldap:bob", List.of("reader"), 60, "p"),
-                        new AuthCommand.RoleGrantPermission("reader", new Permission(0, KEY, EMPTY)))
+                        new AuthCommand.RoleGrantPermission(
+                                "reader", new Permission(0, KEY, EMPTY)))
                 .map(command -> CommandCodec.encode(1, command, new Caller("root", 2)))
                 .toList();
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+
 import io.quorate.api.proto.AuthRoleAddRequest;
 import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
 import io.quorate.api.proto.Compare;
@@ -33,13 +34,15 @@ import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
+
+import org.junit.jupiter.api.Test;
+
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import org.junit.jupiter.api.Test;
 
 /** Round-trip tests with random commands. Reproduce a failure with {@code -Dcodec.seed=N}. */
 class CommandCodecTest {
@@ -103,18 +106,24 @@ class CommandCodecTest {
         var unknown = UnknownFieldSet.newBuilder().mergeVarintField(1400, 1).build();
         var nested = TxnRequest.newBuilder().setUnknownFields(unknown);
         nested.addCompareBuilder().setUnknownFields(unknown);
-        nested.addSuccessBuilder().setUnknownFields(unknown).getRequestPutBuilder().setUnknownFields(unknown);
+        nested.addSuccessBuilder()
+                .setUnknownFields(unknown)
+                .getRequestPutBuilder()
+                .setUnknownFields(unknown);
         nested.addSuccessBuilder().getRequestRangeBuilder().setUnknownFields(unknown);
         nested.addFailureBuilder().getRequestDeleteRangeBuilder().setUnknownFields(unknown);
         var txn = nested.clone().addSuccess(RequestOp.newBuilder().setRequestTxn(nested));
         var grant = AuthRoleGrantPermissionRequest.newBuilder().setUnknownFields(unknown);
         grant.getPermBuilder().setUnknownFields(unknown);
-        for (Command command : List.of(
-                new Command.Txn(txn.build()),
-                new Command.Put(PutRequest.newBuilder().setUnknownFields(unknown).build()),
-                new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setUnknownFields(unknown).build()),
-                new AuthCommand.RoleAdd(AuthRoleAddRequest.newBuilder().setUnknownFields(unknown).build()),
-                new AuthCommand.RoleGrantPermission(grant.build()))) {
+        for (Command command :
+                List.of(
+                        new Command.Txn(txn.build()),
+                        new Command.Put(PutRequest.newBuilder().setUnknownFields(unknown).build()),
+                        new Command.LeaseRevoke(
+                                LeaseRevokeRequest.newBuilder().setUnknownFields(unknown).build()),
+                        new AuthCommand.RoleAdd(
+                                AuthRoleAddRequest.newBuilder().setUnknownFields(unknown).build()),
+                        new AuthCommand.RoleGrantPermission(grant.build()))) {
             byte[] data = CommandCodec.encode(7, command, Caller.ANONYMOUS);
             var parser = DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
             assertArrayEquals(parser.parseFrom(data).toByteArray(), data, command::toString);
@@ -153,7 +162,10 @@ class CommandCodecTest {
             case 7 ->
                     new Command.LeaseCheckpoint(
                             List.of(
-                                    LeaseCheckpoint.newBuilder().setID(random.nextLong()).setRemainingTTL(random.nextLong()).build(),
+                                    LeaseCheckpoint.newBuilder()
+                                            .setID(random.nextLong())
+                                            .setRemainingTTL(random.nextLong())
+                                            .build(),
                                     LeaseCheckpoint.newBuilder().setID(random.nextLong()).build()));
             case 8 -> new Command.RaiseAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
             case 9 -> new Command.ClearAlarm(new Alarm(random.nextLong(), random.nextInt(9)));
@@ -183,8 +195,15 @@ class CommandCodecTest {
             case 10 -> new AuthCommand.UserList();
             case 11 -> new AuthCommand.RoleAdd("r");
             case 12 -> new AuthCommand.RoleDelete("r");
-            case 13 -> random.nextBoolean() ? new AuthCommand.RoleGrantPermission(AuthRoleGrantPermissionRequest.getDefaultInstance()) : new AuthCommand.RoleGrantPermission("r", new Permission(random.nextInt(5), randomBytes(), randomBytes()));
- case 14 -> new AuthCommand.RoleRevokePermission("r", randomBytes(), randomBytes());
+            case 13 ->
+                    random.nextBoolean()
+                            ? new AuthCommand.RoleGrantPermission(
+                                    AuthRoleGrantPermissionRequest.getDefaultInstance())
+                            : new AuthCommand.RoleGrantPermission(
+                                    "r",
+                                    new Permission(
+                                            random.nextInt(5), randomBytes(), randomBytes()));
+            case 14 -> new AuthCommand.RoleRevokePermission("r", randomBytes(), randomBytes());
             case 15 -> new AuthCommand.RoleGet("r");
             default -> new AuthCommand.RoleList();
         };
@@ -209,11 +228,24 @@ class CommandCodecTest {
     }
 
     private Command.Put randomPut() {
-        return new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setValue(ZeroCopyBytes.of(randomBytes())).setLease(random.nextLong()).setPrevKv(random.nextBoolean()).setIgnoreValue(random.nextBoolean()).setIgnoreLease(random.nextBoolean()).build());
+        return new Command.Put(
+                PutRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(randomBytes()))
+                        .setValue(ZeroCopyBytes.of(randomBytes()))
+                        .setLease(random.nextLong())
+                        .setPrevKv(random.nextBoolean())
+                        .setIgnoreValue(random.nextBoolean())
+                        .setIgnoreLease(random.nextBoolean())
+                        .build());
     }
 
     private Command.DeleteRange randomDeleteRange() {
-        return new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setRangeEnd(ZeroCopyBytes.of(randomBytes())).setPrevKv(random.nextBoolean()).build());
+        return new Command.DeleteRange(
+                DeleteRangeRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(randomBytes()))
+                        .setRangeEnd(ZeroCopyBytes.of(randomBytes()))
+                        .setPrevKv(random.nextBoolean())
+                        .build());
     }
 
     private Command.Txn randomTxn(int depth) {
@@ -225,8 +257,15 @@ class CommandCodecTest {
     }
 
     private Compare randomCompare() {
-        var compare = Compare.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setRangeEnd(ZeroCopyBytes.of(randomBytes())).setTargetValue(random.nextInt(6)).setResultValue(random.nextInt(5));
-        return random.nextBoolean() ? compare.setValue(ZeroCopyBytes.of(randomBytes())).build() : compare.setModRevision(random.nextLong()).build();
+        var compare =
+                Compare.newBuilder()
+                        .setKey(ZeroCopyBytes.of(randomBytes()))
+                        .setRangeEnd(ZeroCopyBytes.of(randomBytes()))
+                        .setTargetValue(random.nextInt(6))
+                        .setResultValue(random.nextInt(5));
+        return random.nextBoolean()
+                ? compare.setValue(ZeroCopyBytes.of(randomBytes())).build()
+                : compare.setModRevision(random.nextLong()).build();
     }
 
     private List<Command.Op> randomOps(int depth) {
@@ -245,7 +284,21 @@ class CommandCodecTest {
     }
 
     private RangeQuery randomRangeQuery() {
-        return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(randomBytes())).setRangeEnd(ZeroCopyBytes.of(randomBytes())).setLimit(random.nextLong()).setRevision(random.nextLong()).setSortOrder(SortOrder.forNumber(random.nextInt(3))).setSortTarget(SortTarget.forNumber(random.nextInt(5))).setKeysOnly(random.nextBoolean()).setCountOnly(random.nextBoolean()).setMinModRevision(random.nextLong()).setMaxModRevision(random.nextLong()).setMinCreateRevision(random.nextLong()).setMaxCreateRevision(random.nextLong()).build());
+        return new RangeQuery(
+                RangeRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(randomBytes()))
+                        .setRangeEnd(ZeroCopyBytes.of(randomBytes()))
+                        .setLimit(random.nextLong())
+                        .setRevision(random.nextLong())
+                        .setSortOrder(SortOrder.forNumber(random.nextInt(3)))
+                        .setSortTarget(SortTarget.forNumber(random.nextInt(5)))
+                        .setKeysOnly(random.nextBoolean())
+                        .setCountOnly(random.nextBoolean())
+                        .setMinModRevision(random.nextLong())
+                        .setMaxModRevision(random.nextLong())
+                        .setMinCreateRevision(random.nextLong())
+                        .setMaxCreateRevision(random.nextLong())
+                        .build());
     }
 
     private byte[] randomBytes() {
@@ -253,7 +306,6 @@ class CommandCodecTest {
         random.nextBytes(bytes);
         return bytes;
     }
-
 
     /** Compares records by value, including their arrays. */
     private static boolean deepEquals(Object a, Object b) throws ReflectiveOperationException {

@@ -9,17 +9,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+
 import io.quorate.api.proto.LeaseCheckpoint;
 import io.quorate.api.proto.internal.InternalRaftRequest;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.RangeQuery;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
-import org.junit.jupiter.api.Test;
 
 final class LazyTxnDecoderTest {
     private static final long HEAP_BYTES = 98 << 20;
@@ -82,7 +85,9 @@ final class LazyTxnDecoderTest {
     void onlyTransactionsMayHaveManyFields() {
         assertTrue(CommandCodec.fitsInMemory(encode(ranges(1 << 16)), HEAP_BYTES));
         assertFalse(CommandCodec.fitsInMemory(encode(ranges(1 << 18)), HEAP_BYTES));
-        var checkpoints = Collections.nCopies(1 << 16, LeaseCheckpoint.newBuilder().setID(1).setRemainingTTL(1).build());
+        var checkpoints =
+                Collections.nCopies(
+                        1 << 16, LeaseCheckpoint.newBuilder().setID(1).setRemainingTTL(1).build());
         assertFalse(
                 CommandCodec.fitsInMemory(
                         encode(new Command.LeaseCheckpoint(checkpoints)), HEAP_BYTES));

@@ -8,8 +8,10 @@ import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.spi.storage.LogPosition;
-import java.util.List;
+
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
 
 class LeaseExpiryQueueTest {
 

@@ -2,6 +2,7 @@ package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,6 +19,11 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -27,9 +33,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** Tests the boundary conditions of etcd's reconfiguration checks, as evaluated by member 1. */
 final class ReconfigValidatorTest {
@@ -280,7 +283,9 @@ final class ReconfigValidatorTest {
     }
 
     private void addStartedMember(long id) {
-        if (state.membership().members().stream().noneMatch(member -> member.id() == id)) addUnstartedMember(id);
+        if (state.membership().members().stream().noneMatch(member -> member.id() == id)) {
+            addUnstartedMember(id);
+        }
         apply(new Command.MemberAttributes(id, "m" + id, List.of("http://client:" + id)));
     }
 

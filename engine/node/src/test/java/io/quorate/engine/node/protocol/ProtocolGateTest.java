@@ -25,16 +25,18 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Member 1 is the local member. */
 final class ProtocolGateTest {
@@ -50,8 +52,17 @@ final class ProtocolGateTest {
     /** A request is a version, -1 for etcd, or empty for a silent one. */
     @ParameterizedTest
     @CsvSource({
-        "0,3,3,3", "0,3,4,3", "0,3,,", "0,3,-1,", "0,3,0,", "0,3,2,",
-"3,3,3,", "3,4,4,", "3,3,-1,", "3,0,,0", "3,0,-1,0"
+        "0,3,3,3",
+        "0,3,4,3",
+        "0,3,,",
+        "0,3,-1,",
+        "0,3,0,",
+        "0,3,2,",
+        "3,3,3,",
+        "3,4,4,",
+        "3,3,-1,",
+        "3,0,,0",
+        "3,0,-1,0"
     })
     void nextVersionFollowsTheRequests(int version, Integer second, Integer third, Integer next) {
         startCluster(version);
@@ -64,7 +75,7 @@ final class ProtocolGateTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"-1,false",  "0,true", "3,true"})
+    @CsvSource({"-1,false", "0,true", "3,true"})
     void etcdLeaderIsNotReplacedEarly(int request, boolean tolerates) {
         startCluster(0);
         receiveRequest(2, request);
@@ -93,10 +104,9 @@ final class ProtocolGateTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "0,0,false", "0,1,true", "0,3,true", "3,0,false", "3,1,true", "3,3,true"
-    })
-    void entriesAreRestrictedIfEtcdMustNotApplyThem(int version, int requiredProtocol, boolean restricted) {
+    @CsvSource({"0,0,false", "0,1,true", "0,3,true", "3,0,false", "3,1,true", "3,3,true"})
+    void entriesAreRestrictedIfEtcdMustNotApplyThem(
+            int version, int requiredProtocol, boolean restricted) {
         startCluster(version);
         byte[] data = CommandCodec.encode(1, COMPACT, Caller.ANONYMOUS);
         if (requiredProtocol > 0) data = CommandCodec.withRequiredProtocol(data, requiredProtocol);
@@ -135,8 +145,6 @@ final class ProtocolGateTest {
         assertTrue(gate.wrap(message(MessageType.APP, 2, index, new byte[0])).isPresent());
     }
 
-
-
     @Test
     void nativeProposalIsDroppedWhileEtcdIsAMember() {
         startCluster(0);
@@ -168,7 +176,7 @@ final class ProtocolGateTest {
     }
 
     private void startCluster(int version) {
-        
+
         for (long id = 1; id <= 3; id++) {
             addMember(id);
             apply(new Command.MemberAttributes(id, "m" + id, List.of("http://c" + id)));
@@ -192,9 +200,7 @@ final class ProtocolGateTest {
 
     private void receiveRequest(long from, int version) {
         Message response = message(MessageType.HEARTBEAT_RESP, 1, 0, new byte[0]);
-        byte[] bytes =
-                RaftMessageCodec.encode(
-                        new Envelope(response, false, version));
+        byte[] bytes = RaftMessageCodec.encode(new Envelope(response, false, version));
         assertTrue(gate.accept(from, RaftMessageCodec.decodeEnvelope(bytes)));
     }
 

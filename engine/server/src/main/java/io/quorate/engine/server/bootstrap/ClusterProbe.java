@@ -19,6 +19,7 @@ import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -110,13 +111,15 @@ final class ClusterProbe {
                             .formatted(version, ServerVersion.CLUSTER));
         }
         // etcd does not send the header.
- int protocolVersion = members.header(ExistingCluster.PROTOCOL_HEADER).map(Integer::parseInt).orElse(ClusterProtocol.ETCD);
- if (!ClusterProtocol.isSupported(protocolVersion)) {
+        int protocolVersion =
+                members.header(ExistingCluster.PROTOCOL_HEADER)
+                        .map(Integer::parseInt)
+                        .orElse(ClusterProtocol.ETCD);
+        if (!ClusterProtocol.isSupported(protocolVersion)) {
             throw new ConfigException(
                     "incompatible with current running cluster: "
                             + ClusterProtocol.unsupportedMessage(protocolVersion));
         }
-        
     }
 
     private Response get(HttpClient client, MemberUrl peer, String path) throws IOException {

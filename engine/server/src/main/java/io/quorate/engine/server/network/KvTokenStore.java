@@ -16,6 +16,7 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
+
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
@@ -96,7 +97,8 @@ final class KvTokenStore implements TokenStore {
 
     @Override
     public boolean put(String token, String id, String value, boolean mustNotExist) {
-        List<KeyValue> size = node.state().kv().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
+        List<KeyValue> size =
+                node.state().kv().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
         long lease = size.isEmpty() ? 0 : size.getFirst().lease();
         return put(key(token, MEMBERS_PREFIX + id), value, lease, mustNotExist);
     }
@@ -105,7 +107,12 @@ final class KvTokenStore implements TokenStore {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
         Command.Put put = new Command.Put(key, bytes, lease);
         Compare keyIsAbsent =
-                Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.CREATE).setResult(CompareResult.EQUAL).setCreateRevision(0).build();
+                Compare.newBuilder()
+                        .setKey(ZeroCopyBytes.of(key))
+                        .setTarget(CompareTarget.CREATE)
+                        .setResult(CompareResult.EQUAL)
+                        .setCreateRevision(0)
+                        .build();
         Result result =
                 propose(
                         new Command.Txn(

@@ -24,8 +24,12 @@ import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportMetrics;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.spi.transport.TransportTls;
+
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
+
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -34,8 +38,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+
 import javax.net.ssl.SSLSocketFactory;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the node to the configured transport plugin, which owns the peer listeners, and to
@@ -135,7 +139,6 @@ public final class PeerNetwork implements TransportFactory {
         return openedTransport;
     }
 
-
     /** Sets the node that has opened the transport. */
     public void nodeStarted(Node startedNode) {
         node = startedNode;
@@ -149,7 +152,8 @@ public final class PeerNetwork implements TransportFactory {
     private boolean admitsUnknownPeer(long memberId) {
         Node startedNode = node;
         return startedNode != null
-                && (startedNode.leader() == 0 || startedNode.state().membership().isRemoved(memberId));
+                && (startedNode.leader() == 0
+                        || startedNode.state().membership().isRemoved(memberId));
     }
 
     @Override

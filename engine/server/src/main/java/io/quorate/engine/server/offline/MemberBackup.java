@@ -26,6 +26,9 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -33,7 +36,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the data of a stopped member to a new data directory, which starts as a single-member
@@ -125,7 +127,11 @@ public final class MemberBackup {
         try (StateWriter stateMachine = StateWriter.open(state)) {
             LogReplayer.replay(from.log(), stateMachine, this::shouldReplay);
             self = findLocalMember(stateMachine, from.log().identity());
-            result = new Result(stateMachine.kv().keyCount(), stateMachine.v2Store().index(), v3Omitted);
+            result =
+                    new Result(
+                            stateMachine.kv().keyCount(),
+                            stateMachine.v2Store().index(),
+                            v3Omitted);
         }
         makeSingleMemberCluster(self, state, log);
         return result;
@@ -144,7 +150,10 @@ public final class MemberBackup {
                 }
                 if (!included && keyspace.equals(Keyspaces.META)) {
                     // The protocol version selects the rules by which the log is replayed.
-                    installer.put(keyspace, MetaStore.key(ClusterProtocol.META_KEY), ClusterProtocol.load(view).encode());
+                    installer.put(
+                            keyspace,
+                            MetaStore.key(ClusterProtocol.META_KEY),
+                            ClusterProtocol.load(view).encode());
                 }
             }
             installer.commit();

@@ -6,6 +6,7 @@ import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider.Part;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,7 +21,6 @@ import java.util.Optional;
  * that the member uses unless flags select others. It has one {@code key=value} per line and is
  * replaced atomically. While a {@link MemberReplacement} is being installed, the file also records
  * that intent.
- 
  *
  * @param log the {@link StorageName} of the Raft log
  * @param state the {@link StorageName} of the state store
@@ -79,7 +79,8 @@ public record MemberDescriptor(String log, String state, String transport) {
         Map<String, String> flags = new LinkedHashMap<>();
         read(layout).ifPresent(descriptor -> flags.putAll(descriptor.flags()));
         if (MemberReplacement.isPending(layout)) return separateDecorator(flags);
-        // The stores' own markers also cover a deleted descriptor, and stores that were moved by hand.
+        // The stores' own markers also cover a deleted descriptor, and stores that were moved by
+        // hand.
         MemberLayout.pluginOf(layout.logDir()).ifPresent(name -> flags.put(LOG_KEY, name));
         MemberLayout.pluginOf(layout.stateDir()).ifPresent(name -> flags.put(STATE_KEY, name));
         if (layout.isEtcdFormat()) flags.put(TRANSPORT_KEY, ETCD_TRANSPORT);

@@ -21,6 +21,7 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

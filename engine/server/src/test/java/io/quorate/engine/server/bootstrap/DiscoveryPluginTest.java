@@ -17,16 +17,18 @@ import io.quorate.engine.server.config.ServerConfig.Cluster;
 import io.quorate.engine.server.config.ServerConfig.Limits;
 import io.quorate.engine.server.config.ServerConfig.Raft;
 import io.quorate.engine.server.config.ServerConfig.Storage;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests bootstrapping with a third-party discovery plugin. */
 @Timeout(120)

@@ -31,6 +31,13 @@ import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.tck.DiscoveryContract;
 import io.quorate.spi.discovery.tck.TestDiscoveryEnv;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -41,11 +48,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the discovery TCK for the {@code url} plugin against the built-in discovery registry. */
 class RegistryDiscoveryTest extends DiscoveryContract {

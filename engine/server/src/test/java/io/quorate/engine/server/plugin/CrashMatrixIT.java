@@ -18,6 +18,12 @@ import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,10 +33,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Crash-tests the state machine on every pair of log and state plugins. Power is cut at successive
@@ -179,7 +181,8 @@ class CrashMatrixIT {
             assertStatesEqual(oracle, state);
             assertTrue(state.revision() >= revision, "the revision decreased");
             assertTrue(
-                    state.kv().compactRevision() >= compactRevision, "the compact revision decreased");
+                    state.kv().compactRevision() >= compactRevision,
+                    "the compact revision decreased");
             return oracle;
         }
 

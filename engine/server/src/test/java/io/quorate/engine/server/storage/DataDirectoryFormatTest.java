@@ -9,6 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.LiveMember;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -19,13 +28,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Opens a data directory of every format version. Add the fixtures of a new version with {@code
@@ -82,7 +84,7 @@ class DataDirectoryFormatTest {
         assertFalse(Files.exists(layout.walDir()));
     }
 
-    /** etcd starts as an empty member on a directory whose guards have been deleted. */
+    /** etcd starts as an empty member on a directory whose guard has been removed. */
     @Test
     void directoryWithDataOfBothProgramsIsRejectedUntilOneIsMoved() throws Exception {
         Path walDir = Files.createDirectory(unpackWithoutGuard().walDir());
@@ -103,8 +105,7 @@ class DataDirectoryFormatTest {
 
     private MemberLayout unpackWithoutGuard() throws IOException {
         MemberLayout layout = unpack(MemberDescriptor.FORMAT, "file");
-        Files.delete(layout.walDir().resolve(EtcdGuard.NAME));
-        Files.delete(layout.walDir());
+        Files.move(layout.walDir(), directory.resolve("moved-guard"));
         return layout;
     }
 

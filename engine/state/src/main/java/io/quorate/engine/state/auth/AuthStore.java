@@ -15,6 +15,7 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -110,8 +111,10 @@ public final class AuthStore {
             case AuthCommand.UserAdd(var add) -> addUser(add, batch);
             case AuthCommand.UserDelete(var delete) -> deleteUser(delete.getName(), batch);
             case AuthCommand.UserChangePassword(var change) -> changePassword(change, batch);
-            case AuthCommand.UserGrantRole(var grant) -> grantRole(grant.getUser(), grant.getRole(), protocol, batch);
-            case AuthCommand.UserRevokeRole(var revoke) -> revokeRole(revoke.getName(), revoke.getRole(), batch);
+            case AuthCommand.UserGrantRole(var grant) ->
+                    grantRole(grant.getUser(), grant.getRole(), protocol, batch);
+            case AuthCommand.UserRevokeRole(var revoke) ->
+                    revokeRole(revoke.getName(), revoke.getRole(), batch);
             case AuthCommand.RoleAdd(var add) -> addRole(add.getName(), batch);
             case AuthCommand.RoleDelete(var delete) -> deleteRole(delete.getRole(), batch);
             case AuthCommand.RoleGrantPermission grant -> grantPermission(grant, protocol, batch);
@@ -131,14 +134,15 @@ public final class AuthStore {
                 return new Result.Authenticated(revision, current.revision(), index);
             }
             case AuthCommand.UserGet(var get) -> {
- return new Result.Names(revision, requireExistingUser(get.getName()).roles());
+                return new Result.Names(revision, requireExistingUser(get.getName()).roles());
             }
             case AuthCommand.UserList list -> {
                 return new Result.Names(revision, current.userNames());
             }
             case AuthCommand.RoleGet(var get) -> {
                 return new Result.Permissions(
-                        revision, AuthState.effectivePermissions(requireExistingRole(get.getRole())));
+                        revision,
+                        AuthState.effectivePermissions(requireExistingRole(get.getRole())));
             }
             case AuthCommand.RoleList list -> {
                 return new Result.Names(revision, current.roleNames());
@@ -168,7 +172,7 @@ public final class AuthStore {
     }
 
     private void addUser(AuthUserAddRequest add, WriteBatch batch) {
- boolean noPassword = add.getOptions().getNoPassword();
+        boolean noPassword = add.getOptions().getNoPassword();
         if (add.getName().isEmpty()) throw EtcdError.USER_EMPTY.exception();
         if (state.user(add.getName()).isPresent()) throw EtcdError.USER_EXISTS.exception();
         byte[] password = noPassword ? NO_PASSWORD : decodePassword(add.getHashedPassword());
@@ -188,7 +192,8 @@ public final class AuthStore {
 
     private void changePassword(AuthUserChangePasswordRequest change, WriteBatch batch) {
         User user = requireExistingUser(change.getName());
-        byte[] password = user.noPassword() ? NO_PASSWORD : decodePassword(change.getHashedPassword());
+        byte[] password =
+                user.noPassword() ? NO_PASSWORD : decodePassword(change.getHashedPassword());
         save(user.withPassword(password), batch);
     }
 
@@ -295,8 +300,8 @@ public final class AuthStore {
     }
 
     private void revokePermission(AuthRoleRevokePermissionRequest revoke, WriteBatch batch) {
- byte[] key = revoke.getKey().toByteArray();
- byte[] rangeEnd = revoke.getRangeEnd().toByteArray();
+        byte[] key = revoke.getKey().toByteArray();
+        byte[] rangeEnd = revoke.getRangeEnd().toByteArray();
         Role role = requireExistingRole(revoke.getRole());
         List<Permission> remainingPermissions =
                 role.permissions().stream()

@@ -7,6 +7,7 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
+
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -73,7 +74,10 @@ public record CommandAuthorizer(
     /** Checks both branches, regardless of which one will run. */
     private void checkTxn(Command.Txn txn, Set<Long> checkedLeases) {
         for (Compare compare : txn.compares()) {
-            auth.requireRead(caller, ZeroCopyBytes.of(compare.getKey()), ZeroCopyBytes.of(compare.getRangeEnd()));
+            auth.requireRead(
+                    caller,
+                    ZeroCopyBytes.of(compare.getKey()),
+                    ZeroCopyBytes.of(compare.getRangeEnd()));
         }
         checkOps(txn.success(), checkedLeases);
         checkOps(txn.failure(), checkedLeases);

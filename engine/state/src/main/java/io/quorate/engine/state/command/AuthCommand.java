@@ -14,6 +14,7 @@ import io.quorate.api.proto.AuthUserRevokeRoleRequest;
 import io.quorate.api.proto.auth.UserAddOptions;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.ZeroCopyBytes;
+
 import java.util.List;
 import java.util.Optional;
 
@@ -59,7 +60,12 @@ public sealed interface AuthCommand extends Command {
     record UserAdd(AuthUserAddRequest request) implements AuthCommand {
         /** Takes the base64-encoded bcrypt hash, which is ignored if {@code noPassword} is set. */
         public UserAdd(String name, String hashedPassword, boolean noPassword) {
-            this(AuthUserAddRequest.newBuilder().setName(name).setHashedPassword(hashedPassword).setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword)).build());
+            this(
+                    AuthUserAddRequest.newBuilder()
+                            .setName(name)
+                            .setHashedPassword(hashedPassword)
+                            .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword))
+                            .build());
         }
 
         /** Omits the password hash. */
@@ -71,16 +77,20 @@ public sealed interface AuthCommand extends Command {
 
     /** Deletes a user. */
     record UserDelete(AuthUserDeleteRequest request) implements AuthCommand {
- public UserDelete(String name) {
- this(AuthUserDeleteRequest.newBuilder().setName(name).build());
-}
-}
+        public UserDelete(String name) {
+            this(AuthUserDeleteRequest.newBuilder().setName(name).build());
+        }
+    }
 
     /** Changes a user's password. The request must not have it in plaintext. */
     record UserChangePassword(AuthUserChangePasswordRequest request) implements AuthCommand {
         /** Takes the base64-encoded bcrypt hash. */
         public UserChangePassword(String name, String hashedPassword) {
-            this(AuthUserChangePasswordRequest.newBuilder().setName(name).setHashedPassword(hashedPassword).build());
+            this(
+                    AuthUserChangePasswordRequest.newBuilder()
+                            .setName(name)
+                            .setHashedPassword(hashedPassword)
+                            .build());
         }
 
         /** Omits the password hash. */
@@ -92,66 +102,77 @@ public sealed interface AuthCommand extends Command {
 
     /** Grants a role to a user. */
     record UserGrantRole(AuthUserGrantRoleRequest request) implements AuthCommand {
- public UserGrantRole(String user, String role) {
- this(AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
-}
-}
+        public UserGrantRole(String user, String role) {
+            this(AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
+        }
+    }
 
     /** Revokes a role from a user. */
     record UserRevokeRole(AuthUserRevokeRoleRequest request) implements AuthCommand {
- public UserRevokeRole(String name, String role) {
- this(AuthUserRevokeRoleRequest.newBuilder().setName(name).setRole(role).build());
-}
-}
+        public UserRevokeRole(String name, String role) {
+            this(AuthUserRevokeRoleRequest.newBuilder().setName(name).setRole(role).build());
+        }
+    }
 
     /** Reads the roles of a user. */
     record UserGet(AuthUserGetRequest request) implements AuthCommand {
- public UserGet(String name) {
- this(AuthUserGetRequest.newBuilder().setName(name).build());
-}
-}
+        public UserGet(String name) {
+            this(AuthUserGetRequest.newBuilder().setName(name).build());
+        }
+    }
 
     /** Lists all users. */
     record UserList() implements AuthCommand {}
 
     /** Adds a role without permissions. */
     record RoleAdd(AuthRoleAddRequest request) implements AuthCommand {
- public RoleAdd(String name) {
- this(AuthRoleAddRequest.newBuilder().setName(name).build());
-}
-}
+        public RoleAdd(String name) {
+            this(AuthRoleAddRequest.newBuilder().setName(name).build());
+        }
+    }
 
     /** Deletes a role and revokes it from all users. */
     record RoleDelete(AuthRoleDeleteRequest request) implements AuthCommand {
- public RoleDelete(String role) {
- this(AuthRoleDeleteRequest.newBuilder().setRole(role).build());
-}
-}
+        public RoleDelete(String role) {
+            this(AuthRoleDeleteRequest.newBuilder().setRole(role).build());
+        }
+    }
 
     /** Grants a permission to a role. The command is rejected if the permission is absent. */
     record RoleGrantPermission(AuthRoleGrantPermissionRequest request) implements AuthCommand {
         public RoleGrantPermission(String role, Permission permission) {
-            this(AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission.toMessage()).build());
+            this(
+                    AuthRoleGrantPermissionRequest.newBuilder()
+                            .setName(role)
+                            .setPerm(permission.toMessage())
+                            .build());
         }
 
         public Optional<Permission> permission() {
-            return request.hasPerm() ? Optional.of(Permission.of(request.getPerm())) : Optional.empty();
+            return request.hasPerm()
+                    ? Optional.of(Permission.of(request.getPerm()))
+                    : Optional.empty();
         }
     }
 
     /** Revokes a role's permission for exactly this range. */
     record RoleRevokePermission(AuthRoleRevokePermissionRequest request) implements AuthCommand {
         public RoleRevokePermission(String role, byte[] key, byte[] rangeEnd) {
-            this(AuthRoleRevokePermissionRequest.newBuilder().setRole(role).setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build());
+            this(
+                    AuthRoleRevokePermissionRequest.newBuilder()
+                            .setRole(role)
+                            .setKey(ZeroCopyBytes.of(key))
+                            .setRangeEnd(ZeroCopyBytes.of(rangeEnd))
+                            .build());
         }
     }
 
     /** Reads the permissions of a role. */
     record RoleGet(AuthRoleGetRequest request) implements AuthCommand {
- public RoleGet(String role) {
- this(AuthRoleGetRequest.newBuilder().setRole(role).build());
-}
-}
+        public RoleGet(String role) {
+            this(AuthRoleGetRequest.newBuilder().setRole(role).build());
+        }
+    }
 
     /** Lists all roles. */
     record RoleList() implements AuthCommand {}

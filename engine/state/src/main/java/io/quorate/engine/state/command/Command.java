@@ -15,6 +15,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.v2store.V2Command;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -47,7 +48,12 @@ public sealed interface Command
     record Put(PutRequest request) implements Command, Op {
         /** Creates a put that attaches the key to a lease, or to none if it is 0. */
         public Put(byte[] key, byte[] value, long lease) {
-            this(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setValue(ZeroCopyBytes.of(value)).setLease(lease).build());
+            this(
+                    PutRequest.newBuilder()
+                            .setKey(ZeroCopyBytes.of(key))
+                            .setValue(ZeroCopyBytes.of(value))
+                            .setLease(lease)
+                            .build());
         }
 
         public byte[] key() {
@@ -58,7 +64,11 @@ public sealed interface Command
     /** Deletes a key or a range of keys. The range end is interpreted as in {@link RangeQuery}. */
     record DeleteRange(DeleteRangeRequest request) implements Command, Op {
         public DeleteRange(byte[] key, byte[] rangeEnd) {
-            this(DeleteRangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build());
+            this(
+                    DeleteRangeRequest.newBuilder()
+                            .setKey(ZeroCopyBytes.of(key))
+                            .setRangeEnd(ZeroCopyBytes.of(rangeEnd))
+                            .build());
         }
 
         public byte[] key() {
@@ -77,7 +87,10 @@ public sealed interface Command
      */
     record Txn(List<Compare> compares, List<Op> success, List<Op> failure) implements Command, Op {
         public Txn(TxnRequest request) {
-            this(request.getCompareList(), ops(request.getSuccessList()), ops(request.getFailureList()));
+            this(
+                    request.getCompareList(),
+                    ops(request.getSuccessList()),
+                    ops(request.getFailureList()));
         }
 
         private static List<Op> ops(List<RequestOp> requests) {
@@ -98,7 +111,11 @@ public sealed interface Command
      */
     record Compact(CompactionRequest request) implements Command {
         public Compact(long revision, boolean physical) {
-            this(CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build());
+            this(
+                    CompactionRequest.newBuilder()
+                            .setRevision(revision)
+                            .setPhysical(physical)
+                            .build());
         }
     }
 

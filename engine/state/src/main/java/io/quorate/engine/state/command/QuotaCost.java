@@ -1,6 +1,7 @@
 package io.quorate.engine.state.command;
 
 import io.quorate.engine.v2store.V2Command;
+
 import java.util.List;
 import java.util.function.ToIntFunction;
 
@@ -64,7 +65,10 @@ public final class QuotaCost {
     }
 
     private static long putCost(Command.Put put, ToIntFunction<byte[]> storedBytes) {
-        int valueBytes = put.request().getIgnoreValue() ? storedBytes.applyAsInt(put.key()) : put.request().getValue().size();
+        int valueBytes =
+                put.request().getIgnoreValue()
+                        ? storedBytes.applyAsInt(put.key())
+                        : put.request().getValue().size();
         return (long) KEY_OVERHEAD_BYTES + put.request().getKey().size() + valueBytes;
     }
 

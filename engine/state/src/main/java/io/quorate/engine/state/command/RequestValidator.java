@@ -1,12 +1,16 @@
 package io.quorate.engine.state.command;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.RangeRequest.SortOrder;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
+
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -59,11 +63,17 @@ public final class RequestValidator {
         }
     }
 
-    /**
-     * Checks that a range query has a key.
-     */
+    /** Checks that a range query has a key. */
     public static void check(RangeQuery query) {
         requireKey(query.request().getKey());
+    }
+
+    /** Checks that the sort order and target of a client's query are known to this server. */
+    public static void checkSortOptions(RangeQuery query) {
+        if (query.request().getSortOrder() == SortOrder.UNRECOGNIZED
+                || query.request().getSortTarget() == SortTarget.UNRECOGNIZED) {
+            throw EtcdError.INVALID_SORT_OPTION.exception();
+        }
     }
 
     /**
@@ -85,7 +95,9 @@ public final class RequestValidator {
         if (put.request().getIgnoreValue() && !put.request().getValue().isEmpty()) {
             throw EtcdError.VALUE_PROVIDED.exception();
         }
-        if (put.request().getIgnoreLease() && put.request().getLease() != 0) throw EtcdError.LEASE_PROVIDED.exception();
+        if (put.request().getIgnoreLease() && put.request().getLease() != 0) {
+            throw EtcdError.LEASE_PROVIDED.exception();
+        }
     }
 
     /** Checks that a deletion has a key. */
@@ -106,8 +118,8 @@ public final class RequestValidator {
             throw EtcdError.TOO_MANY_OPS.exception();
         }
         collectWrites(txn.success());
- collectWrites(txn.failure());
- }
+        collectWrites(txn.failure());
+    }
 
     /**
      * Returns whether both branches contain only range operations, so that the transaction can be
@@ -119,7 +131,10 @@ public final class RequestValidator {
 
     /** Returns whether every operation is a serializable range, so that local state suffices. */
     public static boolean isSerializable(Command.Txn txn) {
-        return Stream.concat(txn.success().stream(), txn.failure().stream()).allMatch(op -> op instanceof Command.RangeOp(var query) && query.request().getSerializable());
+        return Stream.concat(txn.success().stream(), txn.failure().stream())
+                .allMatch(op ->
+                        op instanceof Command.RangeOp(var query)
+                                && query.request().getSerializable());
     }
 
     private static boolean containsOnlyRangeOps(List<Command.Op> ops) {
@@ -130,7 +145,7 @@ public final class RequestValidator {
     }
 
     private static void requireKey(ByteString key) {
- if (key.isEmpty()) throw EtcdError.KEY_NOT_PROVIDED.exception();
+        if (key.isEmpty()) throw EtcdError.KEY_NOT_PROVIDED.exception();
     }
 
     /**

@@ -6,8 +6,10 @@ import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.v2store.V2Result;
-import java.util.List;
+
 import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 
 /** The result of applying a {@link Command}. */
 public sealed interface Result {
@@ -27,7 +29,8 @@ public sealed interface Result {
      *
      * @param previous null if it was not requested, is deferred, or the key did not exist
      */
-    record Put(long revision, @Nullable KeyValue previous, @Nullable DeferredRange deferred) implements OpResult {
+    record Put(long revision, @Nullable KeyValue previous, @Nullable DeferredRange deferred)
+            implements OpResult {
         public Put(long revision, @Nullable KeyValue previous) {
             this(revision, previous, null);
         }
@@ -47,7 +50,8 @@ public sealed interface Result {
             long revision,
             long deletedCount,
             List<KeyValue> previous,
-            @Nullable DeferredRange deferred) implements OpResult {
+            @Nullable DeferredRange deferred)
+            implements OpResult {
         public DeleteRange(long revision, long deletedCount, List<KeyValue> previous) {
             this(revision, deletedCount, previous, null);
         }

@@ -5,9 +5,11 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster protocol version, which selects the rules by which entries are applied (ADR 24). It
@@ -102,7 +104,7 @@ public record ClusterProtocol(
 
     /** Returns the record to store under {@link #META_KEY}. */
     public byte[] encode() {
-        
+
         if (version == ETCD) {
             return ByteBuffer.allocate(ETCD_RECORD_BYTES)
                     .putLong(sinceIndex)
@@ -123,7 +125,6 @@ public record ClusterProtocol(
     public boolean isEtcdCompatible() {
         return version == ETCD;
     }
-
 
     /** Returns the cluster version to restore on a return to version 0, such as {@code 3.5.0}. */
     public Optional<String> etcdClusterVersion() {

@@ -11,6 +11,7 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

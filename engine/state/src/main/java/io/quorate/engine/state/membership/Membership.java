@@ -11,6 +11,7 @@ import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.HashSet;

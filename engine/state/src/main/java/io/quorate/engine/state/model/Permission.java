@@ -17,11 +17,18 @@ public record Permission(int type, byte[] key, byte[] rangeEnd) {
 
     /** Returns the permission in a message, without its unknown fields. */
     public static Permission of(io.quorate.api.proto.auth.Permission message) {
-        return new Permission(message.getPermTypeValue(), ZeroCopyBytes.of(message.getKey()), ZeroCopyBytes.of(message.getRangeEnd()));
+        return new Permission(
+                message.getPermTypeValue(),
+                ZeroCopyBytes.of(message.getKey()),
+                ZeroCopyBytes.of(message.getRangeEnd()));
     }
 
     public io.quorate.api.proto.auth.Permission toMessage() {
-        return io.quorate.api.proto.auth.Permission.newBuilder().setPermTypeValue(type).setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build();
+        return io.quorate.api.proto.auth.Permission.newBuilder()
+                .setPermTypeValue(type)
+                .setKey(ZeroCopyBytes.of(key))
+                .setRangeEnd(ZeroCopyBytes.of(rangeEnd))
+                .build();
     }
 
     public boolean allowsReads() {

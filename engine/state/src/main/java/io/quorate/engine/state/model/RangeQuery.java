@@ -3,6 +3,7 @@ package io.quorate.engine.state.model;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeRequest.SortOrder;
 import io.quorate.api.proto.RangeRequest.SortTarget;
+
 import java.util.function.UnaryOperator;
 
 /**
@@ -25,7 +26,11 @@ public record RangeQuery(RangeRequest request) {
 
     /** Returns a query for the current versions of a range, in key order. */
     public static RangeQuery range(byte[] key, byte[] rangeEnd) {
-        return new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build());
+        return new RangeQuery(
+                RangeRequest.newBuilder()
+                        .setKey(ZeroCopyBytes.of(key))
+                        .setRangeEnd(ZeroCopyBytes.of(rangeEnd))
+                        .build());
     }
 
     /** Returns this query with other options. */
@@ -88,7 +93,10 @@ public record RangeQuery(RangeRequest request) {
     /** Returns whether a key passes the revision filters. A bound of 0 is no bound. */
     public boolean passesFilters(long createRevision, long modRevision) {
         return isWithinBounds(modRevision, request.getMinModRevision(), request.getMaxModRevision())
-                && isWithinBounds(createRevision, request.getMinCreateRevision(), request.getMaxCreateRevision());
+                && isWithinBounds(
+                        createRevision,
+                        request.getMinCreateRevision(),
+                        request.getMaxCreateRevision());
     }
 
     private static boolean isWithinBounds(long revision, long min, long max) {

@@ -14,6 +14,7 @@ public final class UnknownFields {
     @SuppressWarnings("unchecked") // a message's builder builds the same type
     public static <M extends Message> M discard(M message) {
         if (message.getUnknownFields().isEmpty()) return message;
-        return (M) message.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
+        return (M)
+                message.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
     }
 }

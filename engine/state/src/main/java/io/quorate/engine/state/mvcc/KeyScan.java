@@ -4,6 +4,7 @@ import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
 import java.util.Optional;
 import java.util.function.Predicate;
 

@@ -8,6 +8,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.spi.storage.StateStore;
+
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -58,8 +59,11 @@ public final class PinnedReader implements AutoCloseable {
                     when deferred != null ->
                     new Result.DeleteRange(revision, count, open(deferred).toList());
             case Result.Txn(long revision, boolean succeeded, var results) ->
-                    new Result.Txn(revision, succeeded, results.stream().map(op -> (Result.OpResult) load(op)).toList());
- case Result.RangeOpResult(var range) -> new Result.RangeOpResult(load(range));
+                    new Result.Txn(
+                            revision,
+                            succeeded,
+                            results.stream().map(op -> (Result.OpResult) load(op)).toList());
+            case Result.RangeOpResult(var range) -> new Result.RangeOpResult(load(range));
             default -> result;
         };
     }
@@ -71,7 +75,6 @@ public final class PinnedReader implements AutoCloseable {
         List<KeyValue> kvs = new RangeCursor(scan, LOAD_SORT_BUFFER_BYTES).toList();
         return new RangeResult(result.revision(), kvs, scan.more(), result.count());
     }
-
 
     private RangeCursor open(DeferredRange range) {
         return new RangeCursor(RangeScan.of(this, range), LOAD_SORT_BUFFER_BYTES);

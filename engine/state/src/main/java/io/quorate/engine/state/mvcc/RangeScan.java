@@ -11,9 +11,11 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that a deferred range matches, in index order, and their sizes. It uses constant memory.

@@ -3,11 +3,13 @@ package io.quorate.engine.state.mvcc;
 import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.PriorityQueue;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sorts a range in bounded memory by repeated selection: each pass scans the range, and keeps as
@@ -132,7 +134,8 @@ final class RangeSorter {
         public boolean visit(IndexEntry entry, RecordReader records) {
             Item item =
                     switch (scan.query().request().getSortTarget()) {
-                        case KEY, UNRECOGNIZED -> throw new IllegalStateException("the index is sorted by key");
+                        case KEY, UNRECOGNIZED ->
+                                throw new IllegalStateException("the index is sorted by key");
                         case VERSION -> Item.of(entry.key, entry.version());
                         case CREATE -> Item.of(entry.key, entry.createRevision());
                         case MOD -> Item.of(entry.key, entry.mainRevision);

@@ -13,10 +13,12 @@ import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** A read transaction on one consistent snapshot of the key index. Not thread-safe. */
 public final class ReadTxn {
@@ -159,10 +161,12 @@ public final class ReadTxn {
         int comparison =
                 switch (compare.getTarget()) {
                     case VERSION -> Long.compare(entry.version(), compare.getVersion());
-                    case CREATE -> Long.compare(entry.createRevision(), compare.getCreateRevision());
+                    case CREATE ->
+                            Long.compare(entry.createRevision(), compare.getCreateRevision());
                     case MOD -> Long.compare(entry.mainRevision, compare.getModRevision());
                     case LEASE -> Long.compare(entry.lease(), compare.getLease());
-                    case VALUE -> parseRecord(entry).compareValue(ZeroCopyBytes.of(compare.getValue()));
+                    case VALUE ->
+                            parseRecord(entry).compareValue(ZeroCopyBytes.of(compare.getValue()));
                     case UNRECOGNIZED -> 0;
                 };
         return evaluate(compare.getResult(), comparison);
@@ -174,10 +178,11 @@ public final class ReadTxn {
             // on a missing key fails.
             case VALUE -> false;
             case VERSION -> evaluate(compare.getResult(), Long.compare(0, compare.getVersion()));
-case CREATE -> evaluate(compare.getResult(), Long.compare(0, compare.getCreateRevision()));
-case MOD -> evaluate(compare.getResult(), Long.compare(0, compare.getModRevision()));
-case LEASE -> evaluate(compare.getResult(), Long.compare(0, compare.getLease()));
-case UNRECOGNIZED -> evaluate(compare.getResult(), 0);
+            case CREATE ->
+                    evaluate(compare.getResult(), Long.compare(0, compare.getCreateRevision()));
+            case MOD -> evaluate(compare.getResult(), Long.compare(0, compare.getModRevision()));
+            case LEASE -> evaluate(compare.getResult(), Long.compare(0, compare.getLease()));
+            case UNRECOGNIZED -> evaluate(compare.getResult(), 0);
         };
     }
 
@@ -187,7 +192,7 @@ case UNRECOGNIZED -> evaluate(compare.getResult(), 0);
             case GREATER -> comparison > 0;
             case LESS -> comparison < 0;
             case NOT_EQUAL -> comparison != 0;
- case UNRECOGNIZED -> true;
+            case UNRECOGNIZED -> true;
         };
     }
 

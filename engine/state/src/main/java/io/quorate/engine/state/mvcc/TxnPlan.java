@@ -7,6 +7,7 @@ import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
+
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -61,8 +62,7 @@ public record TxnPlan(Command.Txn txn, List<Boolean> outcomes) {
         for (Command.Op op : txn.branch(outcomes.next())) {
             switch (op) {
                 case Command.RangeOp(RangeQuery query) -> readTxn.checkTxnRange(query);
-                case Command.Put put ->
-                        checkPut(readTxn, leaseExists, put, deletedRanges);
+                case Command.Put put -> checkPut(readTxn, leaseExists, put, deletedRanges);
                 case Command.DeleteRange delete ->
                         deletedRanges.add(KeyRange.of(delete.key(), delete.rangeEnd()));
                 case Command.Txn nested ->

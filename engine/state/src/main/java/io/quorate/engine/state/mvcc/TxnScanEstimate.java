@@ -72,7 +72,9 @@ public final class TxnScanEstimate {
             boolean readsValues = compare.getTarget() == CompareTarget.VALUE;
             if (readsValues || !compare.getRangeEnd().isEmpty()) {
                 addScan(
-                        KeyRange.of(ZeroCopyBytes.of(compare.getKey()), ZeroCopyBytes.of(compare.getRangeEnd())),
+                        KeyRange.of(
+                                ZeroCopyBytes.of(compare.getKey()),
+                                ZeroCopyBytes.of(compare.getRangeEnd())),
                         KeyRange.NEWEST,
                         readsValues,
                         root);
@@ -92,8 +94,7 @@ public final class TxnScanEstimate {
             }
         } else if (op instanceof Command.RangeOp(var query) && query.rangeEnd().length > 0) {
             addRead(query, root);
-        } else if (op instanceof Command.DeleteRange delete
-                && delete.rangeEnd().length > 0) {
+        } else if (op instanceof Command.DeleteRange delete && delete.rangeEnd().length > 0) {
             addScan(KeyRange.of(delete.key(), delete.rangeEnd()), KeyRange.NEWEST, false, root);
         }
     }

@@ -1,10 +1,12 @@
 package io.quorate.engine.state.schema;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.StorageException;
+
 import java.util.Arrays;
 
 /**
@@ -44,12 +46,20 @@ public final class KeyValueCodec {
             byte[] key,
             long createRevision,
             long modRevision,
-            long version, byte[] value, long lease) {
+            long version,
+            byte[] value,
+            long lease) {
         return encode(key, createRevision, modRevision, version, ZeroCopyBytes.of(value), lease);
     }
 
     /** Encodes a record. The value may be a slice of a log entry, and is copied only once. */
-    public static byte[] encode(byte[] key, long createRevision, long modRevision, long version, ByteString value, long lease) {
+    public static byte[] encode(
+            byte[] key,
+            long createRevision,
+            long modRevision,
+            long version,
+            ByteString value,
+            long lease) {
         int size =
                 bytesFieldSize(key)
                         + varintFieldSize(createRevision)
@@ -63,11 +73,11 @@ public final class KeyValueCodec {
         offset = putVarintField(record, offset, MOD_REVISION_TAG, modRevision);
         offset = putVarintField(record, offset, VERSION_TAG, version);
         if (!value.isEmpty()) {
- record[offset] = VALUE_TAG;
- offset = putVarint(record, offset + 1, value.size());
- value.copyTo(record, offset);
- offset += value.size();
- }
+            record[offset] = VALUE_TAG;
+            offset = putVarint(record, offset + 1, value.size());
+            value.copyTo(record, offset);
+            offset += value.size();
+        }
         putVarintField(record, offset, LEASE_TAG, lease);
         return record;
     }

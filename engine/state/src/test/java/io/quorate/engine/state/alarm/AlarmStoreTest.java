@@ -15,11 +15,13 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-import java.util.HexFormat;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.HexFormat;
+import java.util.List;
 
 /** Tests alarms and the commands that they block, quota costs, and the downgrade state. */
 class AlarmStoreTest {
@@ -52,14 +54,9 @@ class AlarmStoreTest {
         fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("c", "1"));
         fixture.assertRejected(
                 EtcdError.NO_SPACE,
-                new Command.Txn(
-                        List.of(), List.of(), List.of(Requests.put("c", "1"))));
+                new Command.Txn(List.of(), List.of(), List.of(Requests.put("c", "1"))));
         fixture.delete("a");
-        fixture.txn(
-                new Command.Txn(
-                        List.of(),
-                        List.of(Requests.delete("b")),
-                        List.of()));
+        fixture.txn(new Command.Txn(List.of(), List.of(Requests.delete("b")), List.of()));
         fixture.compact(4);
         assertEquals("", fixture.content(0));
 
@@ -159,19 +156,11 @@ class AlarmStoreTest {
         assertEquals(261, QuotaCost.of(largePut));
         assertEquals(0, QuotaCost.of(Requests.delete("a")));
         assertEquals(0, QuotaCost.of(Requests.compact(3)));
-        Command.Txn nestedTxn =
-                new Command.Txn(
-                        List.of(),
-                        List.of(smallPut, largePut),
-                        List.of());
+        Command.Txn nestedTxn = new Command.Txn(List.of(), List.of(smallPut, largePut), List.of());
         assertEquals(519, QuotaCost.of(nestedTxn));
         assertEquals(
                 519,
-                QuotaCost.of(
-                        new Command.Txn(
-                                List.of(),
-                                List.of(largePut),
-                                List.of(nestedTxn))));
+                QuotaCost.of(new Command.Txn(List.of(), List.of(largePut), List.of(nestedTxn))));
     }
 
     @Test

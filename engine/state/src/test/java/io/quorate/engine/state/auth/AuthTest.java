@@ -1,6 +1,7 @@
 package io.quorate.engine.state.auth;
 
 import static io.quorate.engine.state.Requests.bytes;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.AuthRoleGrantPermissionRequest;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
@@ -28,12 +30,14 @@ import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
-import java.util.HexFormat;
-import java.util.List;
-import java.util.OptionalInt;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.HexFormat;
+import java.util.List;
+import java.util.OptionalInt;
 
 /** Tests user and role management, and permission checks. */
 class AuthTest {
@@ -124,7 +128,8 @@ class AuthTest {
     }
 
     @Test
-    void rejectsGrantThatMakesUserRecordTooLargeFromProtocolVersion2() {
+    void rejectsGrantThatMakesUserRecordTooLargeInNativeMode() {
+        fixture.apply(new Command.ClusterVersion("3.7.0", OptionalInt.of(0)));
         String firstRole = "a".repeat(4 << 20);
         String secondRole = "b".repeat(4 << 20);
         applyAsRoot(userAdd("u"));
@@ -215,7 +220,8 @@ class AuthTest {
         applyAsRoot(new AuthCommand.RoleAdd("r"));
         assertRejected(
                 EtcdError.PERMISSION_NOT_GIVEN,
-                new AuthCommand.RoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName("r").build()));
+                new AuthCommand.RoleGrantPermission(
+                        AuthRoleGrantPermissionRequest.newBuilder().setName("r").build()));
         assertRejected(
                 EtcdError.ROLE_NOT_FOUND, grantPermission("x", Permission.READ, "a", EMPTY_BYTES));
         assertRejected(
@@ -426,12 +432,21 @@ class AuthTest {
         assertRejected(EtcdError.PERMISSION_DENIED, put("n"), user);
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("w")).setValue(ByteString.copyFromUtf8("v")).setPrevKv(true).build()),
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("w"))
+                                .setValue(ByteString.copyFromUtf8("v"))
+                                .setPrevKv(true)
+                                .build()),
                 user);
         applyAs(user, Requests.delete("w"));
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
-                new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("w")).setPrevKv(true).build()),
+                new Command.DeleteRange(
+                        DeleteRangeRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("w"))
+                                .setPrevKv(true)
+                                .build()),
                 user);
         assertRejected(EtcdError.PERMISSION_DENIED, Requests.delete("w", "x"), user);
         assertReadPermission(user, false, "w", EMPTY_BYTES);
@@ -462,9 +477,7 @@ class AuthTest {
         assertRejected(
                 EtcdError.PERMISSION_DENIED,
                 Requests.txn(
-                        List.of(
-                                Requests.compare(
-                                        "b", CompareTarget.MOD, CompareResult.EQUAL, 0)),
+                        List.of(Requests.compare("b", CompareTarget.MOD, CompareResult.EQUAL, 0)),
                         List.of(allowedOp),
                         List.of()),
                 user);
@@ -489,9 +502,7 @@ class AuthTest {
         applyAs(user, new Command.Put(bytes("a"), bytes("v"), 5));
         applyAs(root, new Command.Put(bytes("z"), bytes("v"), 5));
         assertRejected(
-                EtcdError.PERMISSION_DENIED,
-                new Command.Put(bytes("ab"), bytes("v"), 5),
-                user);
+                EtcdError.PERMISSION_DENIED, new Command.Put(bytes("ab"), bytes("v"), 5), user);
         assertRejected(EtcdError.PERMISSION_DENIED, new Command.LeaseRevoke(5), user);
         assertRejected(EtcdError.USER_EMPTY, new Command.LeaseRevoke(5), Caller.ANONYMOUS);
         // The server expires leases as root, which must work even with a stale auth revision.

@@ -3,6 +3,7 @@ package io.quorate.engine.state.auth;
 import static io.quorate.engine.state.Requests.EMPTY;
 import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -11,10 +12,12 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 
 final class CommandAuthorizerTest {
     private static final long FORBIDDEN_LEASE = 9;

@@ -8,19 +8,26 @@ import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.api.proto.PutRequest;
-import io.quorate.api.proto.RangeRequest.SortOrder;
-import io.quorate.api.proto.RangeRequest.SortTarget;
+import io.quorate.api.proto.RangeRequest;
 import io.quorate.engine.state.DeepToString;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.RangeQuery;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -28,9 +35,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
 
 /** Tests the validation of requests before they are proposed. */
 class RequestValidatorTest {
@@ -77,12 +81,27 @@ class RequestValidatorTest {
     void rejectsUnknownSortOptions() {
         String message = "etcdserver: invalid sort option";
         EtcdError error = EtcdError.INVALID_SORT_OPTION;
-        assertEquals(SortOrder.DESCEND, SortOrder.forNumber(2));
-        assertEquals(SortTarget.VALUE, SortTarget.forNumber(4));
+        RequestValidator.checkSortOptions(sortedBy(2, 4));
         for (int invalidNumber : new int[] {-1, 5, Integer.MAX_VALUE}) {
-            assertRejected(error, 3, message, () -> SortOrder.forNumber(invalidNumber));
-            assertRejected(error, 3, message, () -> SortTarget.forNumber(invalidNumber));
+            assertRejected(
+                    error,
+                    3,
+                    message,
+                    () -> RequestValidator.checkSortOptions(sortedBy(invalidNumber, 0)));
+            assertRejected(
+                    error,
+                    3,
+                    message,
+                    () -> RequestValidator.checkSortOptions(sortedBy(0, invalidNumber)));
         }
+    }
+
+    private static RangeQuery sortedBy(int order, int target) {
+        return new RangeQuery(
+                RangeRequest.newBuilder()
+                        .setSortOrderValue(order)
+                        .setSortTargetValue(target)
+                        .build());
     }
 
     @Test
@@ -91,8 +110,21 @@ class RequestValidatorTest {
     @Tag("ER-03")
     @Tag("ER-04")
     void rejectsValueOrLeaseThatIsAlsoIgnored() {
-        var putIgnoringValue = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("1")).setIgnoreValue(true).build());
-        var putIgnoringLease = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("1")).setLease(7).setIgnoreLease(true).build());
+        var putIgnoringValue =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setValue(ByteString.copyFromUtf8("1"))
+                                .setIgnoreValue(true)
+                                .build());
+        var putIgnoringLease =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setValue(ByteString.copyFromUtf8("1"))
+                                .setLease(7)
+                                .setIgnoreLease(true)
+                                .build());
         assertRejected(
                 EtcdError.VALUE_PROVIDED,
                 3,
@@ -135,12 +167,10 @@ class RequestValidatorTest {
         Command.Txn nestedTxn = txnOf(range, range);
         RequestValidator.check(txnOf(nestedTxn, nestedTxn), 4);
         assertThrows(
-                EtcdException.class,
-                () -> RequestValidator.check(txnOf(nestedTxn, nestedTxn), 3));
+                EtcdException.class, () -> RequestValidator.check(txnOf(nestedTxn, nestedTxn), 3));
         RequestValidator.check(txnOf(txnOf(txnOf(range))), 3);
         assertThrows(
-                EtcdException.class,
-                () -> RequestValidator.check(txnOf(txnOf(txnOf(range))), 2));
+                EtcdException.class, () -> RequestValidator.check(txnOf(txnOf(txnOf(range))), 2));
         RequestValidator.check(txnOf(txnOf()), 1);
     }
 
@@ -179,8 +209,7 @@ class RequestValidatorTest {
         RequestValidator.check(putInBothBranches, 128);
         RequestValidator.check(txnOf(putInBothBranches), 128);
         assertRejected(EtcdError.DUPLICATE_KEY, txnOf(putInBothBranches, put("a", "1")));
-        assertRejected(
-                EtcdError.DUPLICATE_KEY, txnOf(putInBothBranches, putInBothBranches));
+        assertRejected(EtcdError.DUPLICATE_KEY, txnOf(putInBothBranches, putInBothBranches));
         Command.Txn putInFailureBranch = txn(List.of(), NO_OPS, puts);
         assertRejected(EtcdError.DUPLICATE_KEY, txnOf(putInFailureBranch, put("a", "1")));
     }
@@ -188,8 +217,7 @@ class RequestValidatorTest {
     @Test
     @Tag("TX-07")
     void allowsOverlappingDeletes() {
-        RequestValidator.check(
-                txnOf(delete("a", "c"), delete("b", "d"), delete("b")), 128);
+        RequestValidator.check(txnOf(delete("a", "c"), delete("b", "d"), delete("b")), 128);
     }
 
     /** Compares the validator with a naive list-based implementation of the same rules. */
@@ -330,8 +358,7 @@ class RequestValidatorTest {
         Command.Txn tooLarge = repeat(32, repeat(32, repeat(63, op(get("a").build()))));
         assertRejected(EtcdError.TOO_MANY_OPS, tooLarge);
         RequestValidator.check(tooLarge, 30_000);
-        RequestValidator.check(
-                repeat(32, repeat(32, repeat(62, op(get("a").build())))), 128);
+        RequestValidator.check(repeat(32, repeat(32, repeat(62, op(get("a").build())))), 128);
     }
 
     private static Command.Txn repeat(int count, Command.Op op) {

@@ -25,12 +25,14 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+
+import org.junit.jupiter.api.Test;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
 
 /** Fuzz target for the records of all keyspaces, as found in a snapshot or a data directory. */
 class StateFuzzTest {
@@ -94,7 +96,8 @@ class StateFuzzTest {
                         new AuthCommand.UserAdd("alice", "", true),
                         new AuthCommand.RoleAdd("reader"),
                         new AuthCommand.UserGrantRole("alice", "reader"),
-                        new AuthCommand.RoleGrantPermission("reader", new Permission(0, KEY, EMPTY_BYTES))),
+                        new AuthCommand.RoleGrantPermission(
+                                "reader", new Permission(0, KEY, EMPTY_BYTES))),
                 seedFromCommands(
                         new Command.V2Write(new V2Command.Set("/1/a/b", "c", false, 0, false, 1))));
     }
@@ -108,8 +111,7 @@ class StateFuzzTest {
             batch.put(keyspace, MetaStore.key(key), new byte[Long.BYTES + 1]);
             var store = new FakeStateStore();
             store.commit(batch, new LogPosition(1, 1), StateStore.Durability.SYNC).join();
-            assertThrows(
-                    StorageException.CorruptionException.class, () -> StateWriter.open(store));
+            assertThrows(StorageException.CorruptionException.class, () -> StateWriter.open(store));
         });
     }
 

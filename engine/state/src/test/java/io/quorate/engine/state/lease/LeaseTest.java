@@ -6,11 +6,13 @@ import static io.quorate.engine.state.Requests.compare;
 import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.api.proto.LeaseCheckpoint;
@@ -25,13 +27,15 @@ import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** Tests how grants, puts, checkpoints and revocations change the lease state. */
 class LeaseTest {
@@ -108,7 +112,13 @@ class LeaseTest {
         for (String key : "a b c d".split(" ")) fixture.apply(putWithLease(key, 7));
         fixture.apply(putWithLease("a", 8));
         fixture.put("b", "free");
-        fixture.apply(new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("c")).setValue(ByteString.copyFromUtf8("kept")).setIgnoreLease(true).build()));
+        fixture.apply(
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("c"))
+                                .setValue(ByteString.copyFromUtf8("kept"))
+                                .setIgnoreLease(true)
+                                .build()));
         fixture.delete("d");
         assertEquals("c", attachedKeys(7));
         assertEquals("a", attachedKeys(8));
@@ -135,8 +145,7 @@ class LeaseTest {
                 txn(List.of(), List.of(put("x", "1"), putWithLease("y", 9)), List.of()));
         assertEquals("a", attachedKeys(7));
         // Deleting a key in a transaction detaches it.
-        fixture.txn(
-                txn(List.of(), List.of(Requests.delete("a"), put("b", "1")), List.of()));
+        fixture.txn(txn(List.of(), List.of(Requests.delete("a"), put("b", "1")), List.of()));
         assertEquals("", attachedKeys(7));
     }
 
@@ -232,6 +241,11 @@ class LeaseTest {
     }
 
     private static Command.LeaseCheckpoint checkpoint(long id, long remainingTtl) {
-        return new Command.LeaseCheckpoint(List.of(LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(remainingTtl).build()));
+        return new Command.LeaseCheckpoint(
+                List.of(
+                        LeaseCheckpoint.newBuilder()
+                                .setID(id)
+                                .setRemainingTTL(remainingTtl)
+                                .build()));
     }
 }

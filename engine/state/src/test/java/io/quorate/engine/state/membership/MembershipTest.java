@@ -2,6 +2,7 @@ package io.quorate.engine.state.membership;
 
 import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.text;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,11 +16,13 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.StorageException;
-import java.util.List;
-import java.util.Optional;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Optional;
 
 /** Tests membership changes, the cluster version and their stored formats. */
 class MembershipTest {

@@ -4,18 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
-import java.util.Collections;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Tests the cancellation of reads. */
 class CanceledReadTest {
@@ -40,8 +43,9 @@ class CanceledReadTest {
                 assertThrows(
                         EtcdException.class,
                         () ->
-                                fixture.state.kv().range(
-                                        allKeysQuery, () -> polls.incrementAndGet() == 10));
+                                fixture.state
+                                        .kv()
+                                        .range(allKeysQuery, () -> polls.incrementAndGet() == 10));
 
         assertEquals(EtcdError.CANCELED, exception.error());
         assertEquals(10, polls.get());
@@ -52,7 +56,13 @@ class CanceledReadTest {
     void canceledTransactionStopsAtItsNextCompareOrRange() {
         fixture.put("k", "v");
         var compare =
-                Compare.newBuilder().setKey(ByteString.copyFromUtf8("a")).setRangeEnd(ByteString.copyFromUtf8("z")).setTarget(CompareTarget.VERSION).setResult(CompareResult.GREATER).setVersion(0).build();
+                Compare.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("a"))
+                        .setRangeEnd(ByteString.copyFromUtf8("z"))
+                        .setTarget(CompareTarget.VERSION)
+                        .setResult(CompareResult.GREATER)
+                        .setVersion(0)
+                        .build();
         List<Command.Op> ranges =
                 Collections.nCopies(5, new Command.RangeOp(Requests.all().build()));
         var txn = new Command.Txn(Collections.nCopies(5, compare), ranges, List.of());
@@ -63,10 +73,12 @@ class CanceledReadTest {
                     assertThrows(
                             EtcdException.class,
                             () ->
-                                    fixture.state.kv().txn(
-                                            txn,
-                                            1 << 20,
-                                            () -> polls.incrementAndGet() == cancelAt));
+                                    fixture.state
+                                            .kv()
+                                            .txn(
+                                                    txn,
+                                                    1 << 20,
+                                                    () -> polls.incrementAndGet() == cancelAt));
 
             assertEquals(EtcdError.CANCELED, exception.error());
             assertEquals(cancelAt, polls.get());

@@ -6,6 +6,7 @@ import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.range;
 import static io.quorate.engine.state.Requests.text;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,6 +19,10 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -26,8 +31,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /**
  * Reads at current and past revisions while one thread writes, commits and compacts. Each write
@@ -120,7 +123,8 @@ class ConcurrentReadTest {
     }
 
     private void assertRangeIsAtomic(long requestedRevision, long minRevision) {
-        RangeResult result = state.kv().range(range("k", "l").atRevision(requestedRevision).build());
+        RangeResult result =
+                state.kv().range(range("k", "l").atRevision(requestedRevision).build());
         assertTrue(result.revision() >= minRevision);
         assertAtomic(result, requestedRevision > 0 ? requestedRevision : result.revision());
     }
@@ -155,11 +159,13 @@ class ConcurrentReadTest {
 
     private void assertCountsAreAtomic(long requestedRevision) {
         long count =
-                state.kv().range(range("k", "l").atRevision(requestedRevision).countOnly().build())
+                state.kv()
+                        .range(range("k", "l").atRevision(requestedRevision).countOnly().build())
                         .count();
         assertTrue(count == 0 || count == KEY_COUNT, "counted " + count);
         long limitedCount =
-                state.kv().range(
+                state.kv()
+                        .range(
                                 new Requests.QueryBuilder()
                                         .key("k")
                                         .end("l")

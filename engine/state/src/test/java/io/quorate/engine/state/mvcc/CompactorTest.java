@@ -3,6 +3,7 @@ package io.quorate.engine.state.mvcc;
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.compact;
 import static io.quorate.engine.state.Requests.get;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -22,11 +23,13 @@ import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /** Tests which compactions are rejected, and which records a compaction deletes and keeps. */
 class CompactorTest {

@@ -2,6 +2,7 @@ package io.quorate.engine.state.mvcc;
 
 import static io.quorate.engine.state.Requests.all;
 import static io.quorate.engine.state.Requests.text;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,16 +18,18 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests reading deferred ranges from a pinned revision. */
 class DeferredRangeTest {
@@ -42,7 +45,7 @@ class DeferredRangeTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = "UNRECOGNIZED", mode = EnumSource.Mode.EXCLUDE)
     void smallBuffersAndTrimmingDoNotChangeTheResult(SortTarget target) {
         for (int i = 0; i < 150; i++) {
             int key = random.nextInt(80);

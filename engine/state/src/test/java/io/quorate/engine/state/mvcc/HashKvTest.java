@@ -19,11 +19,13 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
-import java.lang.ref.WeakReference;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.lang.ref.WeakReference;
+import java.util.List;
 
 /** Tests HashKV. The expected hashes are those that etcd 3.7.3 returned for the same commands. */
 class HashKvTest {
@@ -168,7 +170,8 @@ class HashKvTest {
 
         assertEquals(revision, fixture.state.kv().hashKv(revision).compactRevision(), "recomputed");
 
-        assertEquals(revision, fixture.state.kv().hashKv(putAndCompact()).compactRevision(), "cached");
+        assertEquals(
+                revision, fixture.state.kv().hashKv(putAndCompact()).compactRevision(), "cached");
     }
 
     @Test
@@ -182,6 +185,7 @@ class HashKvTest {
     }
 
     private void reopenAsLargeStore() {
+        fixture.commit();
         fixture.state.close();
         fixture.state =
                 StateWriter.open(
@@ -287,7 +291,8 @@ class HashKvTest {
     }
 
     private void assertHashKvFails(EtcdError error, long revision) {
-        var exception = assertThrows(EtcdException.class, () -> fixture.state.kv().hashKv(revision));
+        var exception =
+                assertThrows(EtcdException.class, () -> fixture.state.kv().hashKv(revision));
         assertEquals(error, exception.error());
     }
 }

@@ -6,6 +6,7 @@ import static io.quorate.engine.state.Requests.delete;
 import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.range;
 import static io.quorate.engine.state.Requests.text;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest.SortOrder;
@@ -26,9 +28,12 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.EnumSet;
 
 /** Tests put, range and delete operations and their results. */
 class KvOperationsTest {
@@ -75,7 +80,13 @@ class KvOperationsTest {
     @Test
     @Tag("KV-37")
     void putReturnsPreviousKeyValue() {
-        Command.Put put = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("1")).setPrevKv(true).build());
+        Command.Put put =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setValue(ByteString.copyFromUtf8("1"))
+                                .setPrevKv(true)
+                                .build());
         assertNull(((Result.Put) fixture.apply(put)).previous());
         assertEquals("1", text(((Result.Put) fixture.apply(put)).previous().value()));
     }
@@ -84,7 +95,12 @@ class KvOperationsTest {
     @Tag("KV-33")
     @Tag("ER-02")
     void putWithIgnoreValueKeepsValue() {
-        Command.Put put = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setIgnoreValue(true).build());
+        Command.Put put =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setIgnoreValue(true)
+                                .build());
         fixture.assertRejected(EtcdError.KEY_NOT_FOUND, put);
         fixture.put("a", "1");
         fixture.apply(put);
@@ -94,7 +110,13 @@ class KvOperationsTest {
     @Test
     @Tag("KV-34")
     void putWithIgnoreLeaseRequiresExistingKey() {
-        Command.Put put = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("2")).setIgnoreLease(true).build());
+        Command.Put put =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setValue(ByteString.copyFromUtf8("2"))
+                                .setIgnoreLease(true)
+                                .build());
         fixture.assertRejected(EtcdError.KEY_NOT_FOUND, put);
         fixture.put("a", "1");
         fixture.apply(put);
@@ -106,8 +128,7 @@ class KvOperationsTest {
     @Tag("ER-12")
     void putWithUnknownLeaseIsRejected() {
         fixture.assertRejected(
-                EtcdError.LEASE_NOT_FOUND,
-                new Command.Put(bytes("a"), bytes("1"), 77));
+                EtcdError.LEASE_NOT_FOUND, new Command.Put(bytes("a"), bytes("1"), 77));
     }
 
     @Test
@@ -118,7 +139,13 @@ class KvOperationsTest {
         for (String key : "a b c d".split(" ")) fixture.put(key, key);
         assertEquals(
                 new Result.DeleteRange(5, 0, java.util.List.of()), fixture.apply(delete("x", "z")));
-        var delete = new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("b")).setRangeEnd(ByteString.copyFromUtf8("d")).setPrevKv(true).build());
+        var delete =
+                new Command.DeleteRange(
+                        DeleteRangeRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("b"))
+                                .setRangeEnd(ByteString.copyFromUtf8("d"))
+                                .setPrevKv(true)
+                                .build());
         Result.DeleteRange result = (Result.DeleteRange) fixture.apply(delete);
         assertEquals(6, result.revision());
         assertEquals(2, result.deletedCount());
@@ -187,7 +214,7 @@ class KvOperationsTest {
     void keysOnlyReturnsTheLease() {
         fixture.apply(new Command.LeaseGrant(7, 1000));
         fixture.apply(new Command.Put(bytes("a"), Requests.EMPTY, 7));
-        for (SortTarget target : SortTarget.values()) {
+        for (SortTarget target : EnumSet.range(SortTarget.KEY, SortTarget.VALUE)) {
             Requests.QueryBuilder query = all().keysOnly().sort(target, SortOrder.NONE);
             assertEquals(7, fixture.range(query).kvs().getFirst().lease(), target.name());
         }

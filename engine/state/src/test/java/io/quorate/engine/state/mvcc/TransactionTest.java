@@ -19,6 +19,7 @@ import static io.quorate.engine.state.Requests.get;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -26,6 +27,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.PutRequest;
@@ -41,11 +43,14 @@ import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
-import java.util.Arrays;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
 
 /** Tests transactions: branch selection, visibility of their own writes, and atomicity. */
 class TransactionTest {
@@ -80,13 +85,29 @@ class TransactionTest {
     }
 
     @Test
+    void unknownTargetsAndOperatorsAreEvaluatedAsInEtcd() {
+        fixture.put("a", "1");
+        for (String key : List.of("a", "missing")) {
+            Compare unknownTarget =
+                    compare(key, MOD, EQUAL, 9).toBuilder().setTargetValue(9).build();
+            assertTrue(comparesSucceed(unknownTarget));
+            assertFalse(comparesSucceed(unknownTarget.toBuilder().setResult(LESS).build()));
+            assertTrue(
+                    comparesSucceed(
+                            compare(key, MOD, EQUAL, 9).toBuilder().setResultValue(9).build()));
+            Compare value = compareValue(key, EQUAL, "2").toBuilder().setResultValue(9).build();
+            assertEquals(key.equals("a"), comparesSucceed(value));
+        }
+    }
+
+    @Test
     @Tag("TX-11")
     void missingKeyComparesAsZeroAndFailsValueCompares() {
         assertTrue(comparesSucceed(compare("a", VERSION, EQUAL, 0)));
         assertTrue(comparesSucceed(compare("a", CREATE, LESS, 1)));
         assertFalse(comparesSucceed(compare("a", MOD, GREATER, 0)));
         assertTrue(comparesSucceed(compare("a", LEASE, EQUAL, 0)));
-        for (CompareResult relation : CompareResult.values()) {
+        for (CompareResult relation : EnumSet.range(CompareResult.EQUAL, CompareResult.NOT_EQUAL)) {
             assertFalse(comparesSucceed(compareValue("a", relation, "")));
         }
     }
@@ -98,14 +119,40 @@ class TransactionTest {
         fixture.put("b", "1");
         assertTrue(
                 comparesSucceed(
-                        Compare.newBuilder().setKey(ByteString.copyFromUtf8("a")).setRangeEnd(ByteString.copyFromUtf8("c")).setTarget(VERSION).setResult(EQUAL).setVersion(1).build()));
-        assertFalse(
-                comparesSucceed(Compare.newBuilder().setKey(ByteString.copyFromUtf8("a")).setRangeEnd(ByteString.copyFromUtf8("c")).setTarget(MOD).setResult(LESS).setModRevision(3).build()));
-        assertTrue(
-                comparesSucceed(Compare.newBuilder().setKey(ByteString.copyFromUtf8("x")).setRangeEnd(ByteString.copyFromUtf8("z")).setTarget(MOD).setResult(LESS).setModRevision(3).build()));
+                        Compare.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setRangeEnd(ByteString.copyFromUtf8("c"))
+                                .setTarget(VERSION)
+                                .setResult(EQUAL)
+                                .setVersion(1)
+                                .build()));
         assertFalse(
                 comparesSucceed(
-                        Compare.newBuilder().setKey(ByteString.copyFromUtf8("x")).setRangeEnd(ByteString.copyFromUtf8("z")).setTarget(VALUE).setResult(EQUAL).setValue(ZeroCopyBytes.of(EMPTY)).build()));
+                        Compare.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setRangeEnd(ByteString.copyFromUtf8("c"))
+                                .setTarget(MOD)
+                                .setResult(LESS)
+                                .setModRevision(3)
+                                .build()));
+        assertTrue(
+                comparesSucceed(
+                        Compare.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("x"))
+                                .setRangeEnd(ByteString.copyFromUtf8("z"))
+                                .setTarget(MOD)
+                                .setResult(LESS)
+                                .setModRevision(3)
+                                .build()));
+        assertFalse(
+                comparesSucceed(
+                        Compare.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("x"))
+                                .setRangeEnd(ByteString.copyFromUtf8("z"))
+                                .setTarget(VALUE)
+                                .setResult(EQUAL)
+                                .setValue(ZeroCopyBytes.of(EMPTY))
+                                .build()));
     }
 
     @Test
@@ -117,10 +164,7 @@ class TransactionTest {
         fixture.put("c", "1");
         Result.Txn result =
                 fixture.txn(
-                        txn(
-                                List.of(),
-                                List.of(put("a", "1"), delete("c"), put("b", "2")),
-                                NO_OPS));
+                        txn(List.of(), List.of(put("a", "1"), delete("c"), put("b", "2")), NO_OPS));
         assertTrue(result.succeeded());
         assertEquals(3, result.revision());
         assertEquals(3, fixture.state.revision());
@@ -135,8 +179,7 @@ class TransactionTest {
     @Tag("TX-16")
     @Tag("TX-19")
     void rangeSeesEarlierWritesOfSameTxn() {
-        Command.Txn innerTxn =
-                txn(List.of(), List.of(put("b", "2"), op(all().build())), NO_OPS);
+        Command.Txn innerTxn = txn(List.of(), List.of(put("b", "2"), op(all().build())), NO_OPS);
         Result.Txn result =
                 fixture.txn(
                         txn(
@@ -176,10 +219,14 @@ class TransactionTest {
     @Tag("TX-20")
     void failedOperationAbortsWholeTxn() {
         fixture.put("a", "1");
-        var ignoreValuePut = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("missing")).setIgnoreValue(true).build());
+        var ignoreValuePut =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("missing"))
+                                .setIgnoreValue(true)
+                                .build());
         var unknownLeasePut = new Command.Put(bytes("b"), EMPTY, 9);
-        Command.Txn innerTxn =
-                txn(List.of(), List.of(put("c", "1"), unknownLeasePut), NO_OPS);
+        Command.Txn innerTxn = txn(List.of(), List.of(put("c", "1"), unknownLeasePut), NO_OPS);
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
                 txn(List.of(), List.of(put("a", "2"), ignoreValuePut), NO_OPS));
@@ -281,7 +328,12 @@ class TransactionTest {
         KeyValue recreatedKv = fixture.range(get("a")).kvs().getFirst();
         assertEquals(1, recreatedKv.version());
         assertEquals(4, recreatedKv.createRevision());
-        var ignoreValuePut = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setIgnoreValue(true).build());
+        var ignoreValuePut =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setIgnoreValue(true)
+                                .build());
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
                 txn(List.of(), List.of(deleteFromA, ignoreValuePut), NO_OPS));

@@ -8,13 +8,15 @@ import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.ReadView;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 class CatchUpFairnessTest {
     private static final List<String> STREAMS = List.of("a", "b", "c");

@@ -1,12 +1,14 @@
 package io.quorate.engine.state.watch;
 
 import static io.quorate.engine.state.Requests.bytes;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -7,10 +7,12 @@ import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.LogPosition;
-import java.util.ArrayDeque;
-import java.util.Queue;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
 
 /** Tests which thread dispatches watch events. Dispatcher tasks run only when a test runs them. */
 class WatchDispatchTest {

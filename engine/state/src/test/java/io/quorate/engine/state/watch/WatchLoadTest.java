@@ -4,6 +4,7 @@ import static io.quorate.engine.state.Requests.bytes;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.text;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,6 +32,13 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,11 +49,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Stress test for watches while one thread writes, compacts, crashes and recovers. It covers keys
@@ -261,9 +264,12 @@ class WatchLoadTest {
     private static List<Change> expectedChanges(StateWriter machine, Command command) {
         List<Change> changes = new ArrayList<>();
         switch (command) {
-            case Command.Put put -> changes.add(new Change(text(put.key()), put.request().getValue().toStringUtf8()));
+            case Command.Put put ->
+                    changes.add(
+                            new Change(text(put.key()), put.request().getValue().toStringUtf8()));
             case Command.DeleteRange delete ->
-                    machine.kv().range(RangeQuery.range(delete.key(), delete.rangeEnd()))
+                    machine.kv()
+                            .range(RangeQuery.range(delete.key(), delete.rangeEnd()))
                             .kvs()
                             .forEach(kv -> changes.add(new Change(text(kv.key()), null)));
             case Command.Txn txn -> {

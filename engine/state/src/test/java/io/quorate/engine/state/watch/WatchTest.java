@@ -5,6 +5,7 @@ import static io.quorate.engine.state.Requests.delete;
 import static io.quorate.engine.state.Requests.op;
 import static io.quorate.engine.state.Requests.put;
 import static io.quorate.engine.state.Requests.txn;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,18 +14,21 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 
 /** Tests the messages that a watch stream delivers. */
 class WatchTest {
@@ -89,8 +93,7 @@ class WatchTest {
         for (int i = 0; i < 3; i++) fixture.put("d" + i, "x");
         client.watch("a", "z", 0);
         client.watch("b", 0);
-        Command.Op nested =
-                txn(List.of(), List.of(put("e", "5"), put("b", "6")), List.of());
+        Command.Op nested = txn(List.of(), List.of(put("e", "5"), put("b", "6")), List.of());
         fixture.txn(
                 txn(
                         List.of(),
@@ -131,7 +134,12 @@ class WatchTest {
         fixture.txn(txn(List.of(), List.of(op(Requests.get("a").build())), List.of()));
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
-                new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setValue(ByteString.copyFromUtf8("")).setIgnoreValue(true).build()));
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setValue(ByteString.copyFromUtf8(""))
+                                .setIgnoreValue(true)
+                                .build()));
         assertEquals("created 0 @1", client.drainAsText());
     }
 
@@ -155,8 +163,7 @@ class WatchTest {
     @Tag("WA-22")
     void longHistoryArrivesInBatchesOfWholeRevisions() {
         for (int i = 0; i < 2500; i++) {
-            fixture.txn(
-                    txn(List.of(), List.of(put("a", "" + i), put("b", "" + i)), List.of()));
+            fixture.txn(txn(List.of(), List.of(put("a", "" + i), put("b", "" + i)), List.of()));
             if (i == 1700) fixture.commit();
         }
         client.watch("a", "c", 1);

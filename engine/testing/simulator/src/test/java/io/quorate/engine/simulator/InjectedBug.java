@@ -1,6 +1,7 @@
 package io.quorate.engine.simulator;
 
 import io.quorate.engine.simulator.scenario.Scenario;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -21,6 +21,7 @@ import io.quorate.engine.service.console.status.SupportBundleQuery;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.state.StateReader;
+
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;

@@ -18,6 +18,7 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.spi.storage.StorageException;
+
 import java.lang.System.Logger.Level;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +41,8 @@ final class HealthEndpoints implements HttpService {
 
     /** Reads at most one key, without its value. */
     private static final RangeQuery FIRST_KEY_QUERY =
-            RangeQuery.range(new byte[] {0}, new byte[] {0}).with(query -> query.setLimit(1).setKeysOnly(true));
+            RangeQuery.range(new byte[] {0}, new byte[] {0})
+                    .with(query -> query.setLimit(1).setKeysOnly(true));
 
     private final Node node;
     private final MetricRegistry metrics;

@@ -19,6 +19,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.v2store.V2StoreHash;
 import io.quorate.engine.v2store.V2StoreReader;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -105,7 +106,9 @@ final class PeerStatusEndpoints implements HttpService {
         }
         response.header(TEXT_CONTENT_TYPE);
         PlainResponses.send(
-                request, response, Boolean.toString(node.state().membership().downgrade().enabled()));
+                request,
+                response,
+                Boolean.toString(node.state().membership().downgrade().enabled()));
     }
 
     /**

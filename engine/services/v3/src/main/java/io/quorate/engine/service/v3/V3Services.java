@@ -34,6 +34,7 @@ import io.quorate.engine.service.v3.service.MaintenanceService;
 import io.quorate.engine.service.v3.service.ReadMetrics;
 import io.quorate.engine.service.v3.tracing.TracingInterceptor;
 import io.quorate.engine.service.v3.watch.WatchService;
+
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;
+
 import java.util.random.RandomGenerator;
 
 /**
@@ -142,11 +143,10 @@ final class AuthWorkload {
     private Permission randomPermission() {
         int type = random.nextInt(3) == 0 ? random.nextInt(2) : Permission.READWRITE;
         byte[] key = RegisterWorkload.bytes("k");
-        return 
-                switch (random.nextInt(4)) {
-                    case 0 -> new Permission(type, RegisterWorkload.bytes("k0"), NO_RANGE_END);
-                    case 1 -> new Permission(type, key, new byte[1]);
-                    default -> new Permission(type, key, RegisterWorkload.bytes("l"));
-                };
+        return switch (random.nextInt(4)) {
+            case 0 -> new Permission(type, RegisterWorkload.bytes("k0"), NO_RANGE_END);
+            case 1 -> new Permission(type, key, new byte[1]);
+            default -> new Permission(type, key, RegisterWorkload.bytes("l"));
+        };
     }
 }

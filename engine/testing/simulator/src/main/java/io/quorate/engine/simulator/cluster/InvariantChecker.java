@@ -10,6 +10,7 @@ import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
+
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -296,7 +297,8 @@ final class InvariantChecker {
         }
         // Members compact incrementally and at different times, and the last step may wait for disk
         // space, so states are comparable only when nothing is pending.
-        if (stateMachine.kv().isCompactionPending() || stateMachine.storage().hasUncommittedChanges()) {
+        if (stateMachine.kv().isCompactionPending()
+                || stateMachine.storage().hasUncommittedChanges()) {
             return;
         }
         var position = incarnation.store().applied();

@@ -1,6 +1,7 @@
 package io.quorate.engine.simulator.cluster;
 
 import com.google.protobuf.UnknownFieldSet;
+
 import io.quorate.engine.node.Node;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.auth.AuthState;
@@ -8,6 +9,9 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Clients that grant leases, attach a key to each, renew some for a while and revoke some. One more

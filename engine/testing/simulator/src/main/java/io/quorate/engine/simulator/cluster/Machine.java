@@ -17,10 +17,12 @@ import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.transport.Peer;
 import io.quorate.spi.transport.Transport;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** The host of one member: its name, its disk and its running incarnation, if any. */
 final class Machine {
@@ -198,7 +200,8 @@ final class Machine {
         return cluster.machines().stream()
                 .filter(Machine::isUp)
                 .map(peer -> peer.incarnation().node())
-                .map(node -> new ExistingCluster(node.clusterId(), node.state().membership().members()))
+                .map(node ->
+                        new ExistingCluster(node.clusterId(), node.state().membership().members()))
                 .filter(existing -> !existing.members().isEmpty())
                 .findFirst();
     }

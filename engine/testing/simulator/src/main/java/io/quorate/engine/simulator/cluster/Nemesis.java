@@ -6,6 +6,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Member;
+
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
@@ -361,7 +362,8 @@ public final class Nemesis {
 
     private void promoteLearner(Machine leader) {
         Node node = leader.incarnation().node();
-        List<Member> learners = node.state().membership().members().stream().filter(Member::learner).toList();
+        List<Member> learners =
+                node.state().membership().members().stream().filter(Member::learner).toList();
         // A follower would forward the request to the leader over HTTP, which is not simulated.
         if (!learners.isEmpty() && node.leader() == node.memberId()) {
             long learnerId = learners.get(random.nextInt(learners.size())).id();

@@ -10,6 +10,7 @@ import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.engine.simulator.storage.LogImage;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package io.quorate.engine.simulator.cluster;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
@@ -20,6 +21,9 @@ import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.model.ZeroCopyBytes;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +33,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Clients that read, write and compare-and-swap keys, and record the history for the
@@ -278,8 +281,18 @@ final class RegisterWorkload {
             byte[] key, @Nullable String expected, String value) {
         Compare compare =
                 expected == null
-                        ? Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.VERSION).setResult(CompareResult.EQUAL).setVersion(0).build()
-                        : Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.VALUE).setResult(CompareResult.EQUAL).setValue(ByteString.copyFromUtf8(expected)).build();
+                        ? Compare.newBuilder()
+                                .setKey(ZeroCopyBytes.of(key))
+                                .setTarget(CompareTarget.VERSION)
+                                .setResult(CompareResult.EQUAL)
+                                .setVersion(0)
+                                .build()
+                        : Compare.newBuilder()
+                                .setKey(ZeroCopyBytes.of(key))
+                                .setTarget(CompareTarget.VALUE)
+                                .setResult(CompareResult.EQUAL)
+                                .setValue(ByteString.copyFromUtf8(expected))
+                                .build();
         return new Command.Txn(
                 List.of(compare),
                 List.of(putCommand(key, value)),

@@ -16,6 +16,9 @@ import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.KvHash;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +29,6 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /** A simulated cluster with its workloads, faults and invariant checks. */
 public final class SimulatedCluster {

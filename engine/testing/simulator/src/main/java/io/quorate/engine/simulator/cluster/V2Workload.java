@@ -10,6 +10,7 @@ import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreHash;
 import io.quorate.engine.v2store.V2StoreReader;
+
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;

@@ -9,6 +9,7 @@ import io.quorate.engine.state.schema.KeyRecords;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
+
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

@@ -5,6 +5,7 @@ import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.KeyScan;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

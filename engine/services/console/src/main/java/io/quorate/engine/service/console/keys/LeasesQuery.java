@@ -6,6 +6,7 @@ import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.state.lease.Lease;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +45,10 @@ public record LeasesQuery(Node node) implements QueryHandler {
         QueryBudget budget = context.budget();
         long[] ids =
                 budget.tryStep()
-                        ? node.state().leases().all().stream().mapToLong(Lease::id).sorted().toArray()
+                        ? node.state().leases().all().stream()
+                                .mapToLong(Lease::id)
+                                .sorted()
+                                .toArray()
                         : new long[0];
         budget.chargeMemory((long) Long.BYTES * ids.length);
         List<VisibleLease> visibleLeases = new ArrayList<>();

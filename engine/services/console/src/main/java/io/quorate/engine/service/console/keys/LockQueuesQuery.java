@@ -8,6 +8,7 @@ import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
+
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;

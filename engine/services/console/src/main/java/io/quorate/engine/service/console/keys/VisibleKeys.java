@@ -6,6 +6,7 @@ import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,8 +19,7 @@ import java.util.function.Predicate;
  */
 record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
     /** Runs a query at a single revision; see {@link KvReader#scan}. */
-    static <T> T runQuery(
-            StateReader state, QueryContext context, Function<VisibleKeys, T> query) {
+    static <T> T runQuery(StateReader state, QueryContext context, Function<VisibleKeys, T> query) {
         return state.kv().scan(scan -> query.apply(new VisibleKeys(scan, context.user())));
     }
 

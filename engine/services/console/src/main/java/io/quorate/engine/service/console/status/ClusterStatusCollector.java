@@ -9,6 +9,7 @@ import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -24,6 +24,9 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
+
+import org.junit.jupiter.api.Test;
+
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -34,7 +37,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Test;
 
 /** Runs the queries against a real state machine and compares them with a map of the keys. */
 class KeyQueriesTest {
@@ -53,8 +55,7 @@ class KeyQueriesTest {
     }
 
     private void put(String key, String value, long lease) {
-        apply(
-                new Command.Put(Latin1Strings.toArray(key), Latin1Strings.toArray(value), lease));
+        apply(new Command.Put(Latin1Strings.toArray(key), Latin1Strings.toArray(value), lease));
         model.put(key, value);
     }
 

@@ -17,6 +17,7 @@ import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Store;
 import io.quorate.engine.v2store.V2StoreEvent;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;

@@ -2,12 +2,14 @@ package io.quorate.engine.service.v2.cluster;
 
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.LocalMember;
+
 import jakarta.inject.Inject;
 import jakarta.ws.rs.GET;
 import jakarta.ws.rs.Path;
 import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.core.Context;
 import jakarta.ws.rs.core.Response;
+
 import java.util.stream.Collectors;
 
 /** The {@code /v2/machines} endpoint, from which clients discover the members. */

@@ -14,6 +14,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
+
 import jakarta.inject.Inject;
 import jakarta.ws.rs.DELETE;
 import jakarta.ws.rs.GET;
@@ -24,6 +25,7 @@ import jakarta.ws.rs.PathParam;
 import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.core.Context;
 import jakarta.ws.rs.core.Response;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -50,7 +52,12 @@ public final class MembersResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("members").beginArray();
-        localMember.node().state().membership().members().forEach(member -> writeMember(member, json));
+        localMember
+                .node()
+                .state()
+                .membership()
+                .members()
+                .forEach(member -> writeMember(member, json));
         return responses.jsonLine(200, json.endArray().endObject());
     }
 

@@ -12,6 +12,7 @@ import io.quorate.engine.service.v2.protocol.LocalMember;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Statistics;
 import io.quorate.engine.v2store.V2Statistics.Operation;
+
 import jakarta.inject.Inject;
 import jakarta.ws.rs.GET;
 import jakarta.ws.rs.Path;
@@ -19,6 +20,7 @@ import jakarta.ws.rs.container.ContainerRequestContext;
 import jakarta.ws.rs.core.Context;
 import jakarta.ws.rs.core.MediaType;
 import jakarta.ws.rs.core.Response;
+
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;

@@ -10,6 +10,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.engine.v2store.V2StoreReader;
+
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;

@@ -26,11 +26,13 @@ import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * FIFO wait queue for locks and elections: the keys under a prefix, ordered by create revision.
@@ -272,7 +274,8 @@ public final class LockQueue {
         RangeQuery headQuery = headQuery(prefix);
         Caller caller = authenticator.currentCaller();
         authenticator.authState().requireRead(caller, headQuery);
-        RangeResult headResult = node.state().kv().range(headQuery, /* inlineBytes= */ 1, () -> false);
+        RangeResult headResult =
+                node.state().kv().range(headQuery, /* inlineBytes= */ 1, () -> false);
         authenticator.authState().requireCurrentRevision(caller);
         return headResult;
     }
@@ -298,7 +301,12 @@ public final class LockQueue {
     }
 
     private static Compare createRevisionEquals(byte[] key, long revision) {
-        return Compare.newBuilder().setKey(ZeroCopyBytes.of(key)).setTarget(CompareTarget.CREATE).setResult(CompareResult.EQUAL).setCreateRevision(revision).build();
+        return Compare.newBuilder()
+                .setKey(ZeroCopyBytes.of(key))
+                .setTarget(CompareTarget.CREATE)
+                .setResult(CompareResult.EQUAL)
+                .setCreateRevision(revision)
+                .build();
     }
 
     private static RangeQuery headQuery(byte[] prefix) {
@@ -311,7 +319,12 @@ public final class LockQueue {
      */
     private static RangeQuery firstKeyByCreateRevision(
             byte[] prefix, SortOrder order, long maxCreateRevision) {
-        return RangeQuery.range(prefix, prefixEnd(prefix)).with(query -> query.setLimit(1).setSortOrder(order).setSortTarget(SortTarget.CREATE).setMaxCreateRevision(maxCreateRevision));
+        return RangeQuery.range(prefix, prefixEnd(prefix))
+                .with(query ->
+                        query.setLimit(1)
+                                .setSortOrder(order)
+                                .setSortTarget(SortTarget.CREATE)
+                                .setMaxCreateRevision(maxCreateRevision));
     }
 
     /** Returns {@code <name>/}. */

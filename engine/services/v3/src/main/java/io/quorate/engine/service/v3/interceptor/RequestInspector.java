@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.interceptor;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
@@ -44,12 +45,14 @@ import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.state.model.ZeroCopyBytes;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Classifies requests and extracts the keys and other objects that they refer to. Fields are listed

@@ -15,6 +15,7 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeScan;
+
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.response;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+
 import io.grpc.Status;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryPool;
@@ -19,6 +20,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeScan;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

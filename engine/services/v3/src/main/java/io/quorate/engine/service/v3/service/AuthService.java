@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
 import com.google.protobuf.MessageLite;
+
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.AuthDisableRequest;
@@ -53,6 +54,7 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
+
 import java.lang.System.Logger.Level;
 import java.util.function.Function;
 
@@ -192,8 +194,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         UnaryCalls.respondOrStream(
                 observer,
                 () -> {
-                    var userRoles =
-                            (Result.Names) propose(new AuthCommand.UserGet(request));
+                    var userRoles = (Result.Names) propose(new AuthCommand.UserGet(request));
                     return stream(
                             userRoles,
                             header ->
@@ -285,8 +286,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 observer,
                 () -> {
                     var rolePermissions =
-                            (Result.Permissions)
-                                    propose(new AuthCommand.RoleGet(request));
+                            (Result.Permissions) propose(new AuthCommand.RoleGet(request));
                     return stream(rolePermissions);
                 });
     }
@@ -323,7 +323,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void roleGrantPermission(
             AuthRoleGrantPermissionRequest request,
             StreamObserver<AuthRoleGrantPermissionResponse> observer) {
-        
+
         proposeUpdate(
                 observer,
                 new AuthCommand.RoleGrantPermission(request),
@@ -340,7 +340,6 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 new AuthCommand.RoleRevokePermission(request),
                 header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
     }
-
 
     private <RespT> void proposeUpdate(
             StreamObserver<RespT> observer,

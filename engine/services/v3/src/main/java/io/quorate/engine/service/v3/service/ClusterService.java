@@ -23,6 +23,7 @@ import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
+
 import java.time.InstantSource;
 import java.util.List;
 

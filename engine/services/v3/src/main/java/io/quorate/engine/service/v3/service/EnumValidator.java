@@ -4,25 +4,18 @@ import io.grpc.Status;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
-import io.quorate.api.proto.RangeRequest.SortOrder;
-import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.RangeQuery;
+
 import java.util.List;
 
 /**
- * Rejects enum values that this server does not know. Only the requests of its own clients are
- * checked: the state machine must apply whatever etcd members accept.
+ * Rejects a transaction with enum values that this server does not know. Only the requests of its
+ * own clients are checked: the state machine must apply whatever etcd members accept.
  */
 final class EnumValidator {
     private EnumValidator() {}
-
-    static void check(RangeQuery query) {
-        if (query.request().getSortOrder() == SortOrder.UNRECOGNIZED || query.request().getSortTarget() == SortTarget.UNRECOGNIZED) {
-            throw EtcdError.INVALID_SORT_OPTION.exception();
-        }
-    }
 
     static void check(Command.Txn txn) {
         for (Compare compare : txn.compares()) {
@@ -39,7 +32,9 @@ final class EnumValidator {
 
     private static void check(List<Command.Op> ops) {
         for (Command.Op op : ops) {
-            if (op instanceof Command.RangeOp(RangeQuery query)) check(query);
+            if (op instanceof Command.RangeOp(RangeQuery query)) {
+                RequestValidator.checkSortOptions(query);
+            }
             if (op instanceof Command.Txn nested) check(nested);
         }
     }
@@ -51,7 +46,9 @@ final class EnumValidator {
      */
     private static RuntimeException unknownCompareValue(String field, int number) {
         return Status.INVALID_ARGUMENT
-                .withDescription("%s.%s %d is not known to this server; use a value that its API defines".formatted(Compare.getDescriptor().getFullName(), field, number))
+                .withDescription(
+                        "%s.%s %d is not known to this server; use a value that its API defines"
+                                .formatted(Compare.getDescriptor().getFullName(), field, number))
                 .asRuntimeException();
     }
 }

@@ -33,6 +33,7 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.RevisionPins;
+
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -40,8 +41,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The KV service. Validates each request, proposes it or reads the state, and converts the
- * result to a response. The semantics are defined entirely by the state machine.
+ * The KV service. Validates each request, proposes it or reads the state, and converts the result
+ * to a response. The semantics are defined entirely by the state machine.
  */
 public final class KvService extends KVGrpc.KVImplBase {
     private static final Duration MAX_THROTTLE_WAIT = Duration.ofSeconds(5);
@@ -77,7 +78,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 observer,
                 () -> {
                     var query = new RangeQuery(request);
- EnumValidator.check(query);
+                    RequestValidator.checkSortOptions(query);
                     RequestValidator.check(query);
                     BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
                     return KvReader.retryIfPinLost(
@@ -93,7 +94,8 @@ public final class KvService extends KVGrpc.KVImplBase {
 
     private RangeResult range(RangeQuery query, boolean serializable, BooleanSupplier isCancelled) {
         awaitReadable(serializable);
-        Supplier<RangeResult> lookup = () -> node.state().kv().range(query, INLINE_BYTES, isCancelled);
+        Supplier<RangeResult> lookup =
+                () -> node.state().kv().range(query, INLINE_BYTES, isCancelled);
         return authorizedRead(
                 caller -> authenticator.authState().requireRead(caller, query),
                 () -> readMetrics.timeLookup(() -> scans.read(query, isCancelled, lookup)));
@@ -108,7 +110,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         stream.setOnReadyHandler(sender);
         try {
             var query = new RangeQuery(request);
- EnumValidator.check(query);
+            RequestValidator.checkSortOptions(query);
             RequestValidator.checkRangeStream(query);
             awaitReadable(request.getSerializable());
             Caller caller = authenticator.currentCaller();
@@ -128,7 +130,9 @@ public final class KvService extends KVGrpc.KVImplBase {
                 () -> {
                     var put = new Command.Put(request);
                     RequestValidator.check(put);
-                    if (!put.request().getPrevKv()) return responses.put((Result.Put) propose(put, observer));
+                    if (!put.request().getPrevKv()) {
+                        return responses.put((Result.Put) propose(put, observer));
+                    }
                     return proposeAndRead(
                             put, observer, result -> responses.put((Result.Put) result));
                 });
@@ -167,7 +171,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     /** Executes a transaction. A read-only transaction bypasses the Raft log. */
     private Object respondToTxn(TxnRequest request, StreamObserver<?> observer) {
         var txn = new Command.Txn(request);
- EnumValidator.check(txn);
+        EnumValidator.check(txn);
         RequestValidator.check(txn, settings.maxTxnOps());
         if (!RequestValidator.isReadOnly(txn)) {
             return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));

@@ -28,6 +28,7 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.mvcc.RangeScan;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -40,6 +40,7 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.KvHash;
+
 import java.lang.System.Logger.Level;
 import java.util.List;
 
@@ -244,10 +245,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private String validateDowngrade(DowngradeValidator.Version target) {
-        String currentVersion = DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
+        String currentVersion =
+                DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
         CallTrace.awaitReadBarrier(node);
         DowngradeValidator.validateTarget(
-                target, node.state().membership().clusterVersion(), node.state().membership().downgrade());
+                target,
+                node.state().membership().clusterVersion(),
+                node.state().membership().downgrade());
         return currentVersion;
     }
 

@@ -15,6 +15,7 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.ReadView;
+
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;

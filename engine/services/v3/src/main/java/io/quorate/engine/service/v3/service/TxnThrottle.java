@@ -7,6 +7,7 @@ import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.TxnScanEstimate;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;

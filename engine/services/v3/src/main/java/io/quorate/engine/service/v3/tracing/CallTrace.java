@@ -9,11 +9,13 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.watch.WatchMessage;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The open spans of one sampled call. Thread-safe.
@@ -46,7 +48,9 @@ public final class CallTrace {
     public static Result propose(Node node, Command command, Caller caller) {
         CallTrace trace = current();
         if (trace == null) return node.propose(command, caller).join();
-        if (command instanceof Command.LeaseGrant grant) trace.onLeaseIdChosen(grant.request().getID());
+        if (command instanceof Command.LeaseGrant grant) {
+            trace.onLeaseIdChosen(grant.request().getID());
+        }
         var timeline = new ProposalTimeline(System::nanoTime);
         try {
             return node.admission().propose(command, caller, caller.user(), timeline).join();

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.tracing;
 
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
@@ -14,11 +15,13 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.tracing.TraceSpan;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.WatchQuery;
+
+import org.jspecify.annotations.Nullable;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the spans of etcd's operations. Fields are listed explicitly per request type, so a new

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.watch;
 
 import com.google.protobuf.UnknownFieldSet;
+
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -24,12 +25,14 @@ import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
+
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ScheduledFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves one Watch RPC: handles its requests and sends the messages of a {@link WatchStream}.

@@ -5,11 +5,13 @@ import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+
 import io.grpc.Status;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
@@ -28,12 +30,14 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.RangeQuery;
-import java.io.IOException;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /** Tests responses that are too large to be built in memory. */
 class StreamedResponseTest {
@@ -61,7 +65,8 @@ class StreamedResponseTest {
     void checkThatNothingIsRetained() {
         try (server) {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-            while (state.kv().pins().count() > 0 || server.node.memory().responses().usedBytes() > 0) {
+            while (state.kv().pins().count() > 0
+                    || server.node.memory().responses().usedBytes() > 0) {
                 assertTrue(System.nanoTime() < deadline, "a pin or a buffer was not released");
                 Thread.onSpinWait();
             }

@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
 import static io.quorate.engine.service.v3.TestRequests.bytes;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,6 +15,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
+
 import org.junit.jupiter.api.Test;
 
 final class ScanExecutorTest {
