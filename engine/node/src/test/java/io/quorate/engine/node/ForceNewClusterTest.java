@@ -45,7 +45,9 @@ final class ForceNewClusterTest {
             assertEquals(clusterId, forcedReplica.node.clusterId());
             assertEquals(
                     List.of(id),
-                    forcedReplica.node.state().membership().members().stream().map(Member::id).toList());
+                    forcedReplica.node.state().membership().members().stream()
+                            .map(Member::id)
+                            .toList());
             await(forcedReplica.put("key", "other"));
             forcedReplica.close();
 

@@ -11,6 +11,7 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.compat.EtcdApplySettings;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageException;
@@ -48,7 +49,8 @@ final class LaggingStateTest {
             Member addedMember = leader.addMember("http://member:300", true);
             await(leader.put("key", "after"));
             var existingCluster =
-                    new ExistingCluster(leader.node.clusterId(), leader.node.state().membership().members());
+                    new ExistingCluster(
+                            leader.node.clusterId(), leader.node.state().membership().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(
@@ -122,7 +124,10 @@ final class LaggingStateTest {
                         cluster.startForced("a", logCopy, stateStoreAt(logCopy, index))) {
                     await(forcedReplica.node.ready());
                     assertEquals("value", forcedReplica.get("key"), "index " + index);
-                    assertEquals(1, forcedReplica.node.state().membership().members().size(), "index " + index);
+                    assertEquals(
+                            1,
+                            forcedReplica.node.state().membership().members().size(),
+                            "index " + index);
                 }
             }
         }
@@ -156,6 +161,7 @@ final class LaggingStateTest {
     private static SimulatedStore stateStoreAt(SimulatedLog log, long index) {
         var store = new SimulatedStore();
         try (StateWriter state = StateWriter.open(store)) {
+            state.setEtcdSettings(EtcdApplySettings.DEFAULT);
             LogReplayer.replay(log, index, state, command -> true);
         }
         return store;

@@ -201,7 +201,9 @@ final class PoisonEntryIT {
             Node node = cluster.leader().node;
             assertEquals(urls, node.state().membership().members().getFirst().peerUrls());
             await(node.reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
-            assertEquals(List.of("http://nine:2"), node.state().membership().members().getFirst().peerUrls());
+            assertEquals(
+                    List.of("http://nine:2"),
+                    node.state().membership().members().getFirst().peerUrls());
             await(node.reconfigure(new Command.MemberRemove(9)));
         }
     }
@@ -266,7 +268,13 @@ final class PoisonEntryIT {
         entries.add(entry(new Command.Put(key, new byte[1 << 20], 0)));
         entries.addAll(
                 Collections.nCopies(
-                        70, entry(new Command.Put(PutRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setIgnoreValue(true).build()))));
+                        70,
+                        entry(
+                                new Command.Put(
+                                        PutRequest.newBuilder()
+                                                .setKey(ZeroCopyBytes.of(key))
+                                                .setIgnoreValue(true)
+                                                .build()))));
         appendCommitted(entries);
         var largestBatchBytes = new AtomicLong();
         StateStore store =

@@ -295,7 +295,8 @@ public final class TestCluster implements AutoCloseable {
     /** Starts a member that was added at run time. */
     Replica join(Member addedMember, String name, StorageProvider storage, Path directory) {
         ExistingCluster existingCluster =
-                new ExistingCluster(leader().node.clusterId(), leader().node.state().membership().members());
+                new ExistingCluster(
+                        leader().node.clusterId(), leader().node.state().membership().members());
         return start(
                 name,
                 addedMember.peerUrls(),
@@ -341,7 +342,9 @@ public final class TestCluster implements AutoCloseable {
                         .filter(r -> r.node.term() == candidate.node.term())
                         .count();
         long voterCount =
-                candidate.node.state().membership().members().stream().filter(m -> !m.learner()).count();
+                candidate.node.state().membership().members().stream()
+                        .filter(m -> !m.learner())
+                        .count();
         return candidate.node.leader() == candidate.id() && followerCount > voterCount / 2;
     }
 
@@ -482,9 +485,14 @@ public final class TestCluster implements AutoCloseable {
         }
 
         private List<KeyValue> range(byte[] from, byte[] to) {
-            return node.state().kv()
+            return node.state()
+                    .kv()
                     .range(
-                            new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(from)).setRangeEnd(ZeroCopyBytes.of(to)).build()))
+                            new RangeQuery(
+                                    RangeRequest.newBuilder()
+                                            .setKey(ZeroCopyBytes.of(from))
+                                            .setRangeEnd(ZeroCopyBytes.of(to))
+                                            .build()))
                     .kvs();
         }
 

@@ -145,9 +145,14 @@ public final class TestMember implements AutoCloseable {
     }
 
     private RangeResult range(byte[] key, byte[] rangeEnd) {
-        return node.state().kv()
+        return node.state()
+                .kv()
                 .range(
-                        new RangeQuery(RangeRequest.newBuilder().setKey(ZeroCopyBytes.of(key)).setRangeEnd(ZeroCopyBytes.of(rangeEnd)).build()));
+                        new RangeQuery(
+                                RangeRequest.newBuilder()
+                                        .setKey(ZeroCopyBytes.of(key))
+                                        .setRangeEnd(ZeroCopyBytes.of(rangeEnd))
+                                        .build()));
     }
 
     String metricsText() {

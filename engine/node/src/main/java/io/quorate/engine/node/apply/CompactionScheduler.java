@@ -138,7 +138,10 @@ public final class CompactionScheduler {
         pacing = state.kv().isCompactionPending();
         if (report.isPresent()) {
             observer.onCompacted(
-                    report.get(), now - scanStartNanos, state.storage().sizeOnDisk(), state.storage().sizeInUse());
+                    report.get(),
+                    now - scanStartNanos,
+                    state.storage().sizeOnDisk(),
+                    state.storage().sizeInUse());
             return 0;
         }
         long pauseNanos = pacer.endStep(now, now - start, behind);

@@ -212,7 +212,8 @@ public record Bootstrap(
         }
         if (applied.index() > 0 && state.meta(ClusterProtocol.META_KEY) == null) {
             // Only version 1 stored no record.
-            throw new StorageException.IncompatibleFormatException(ClusterProtocol.unsupportedMessage(1));
+            throw new StorageException.IncompatibleFormatException(
+                    ClusterProtocol.unsupportedMessage(1));
         }
         // Checked before the log is reset, so that another member's state store cannot destroy
         // entries. A removed member may start once more, to report its removal.
@@ -276,7 +277,8 @@ public record Bootstrap(
     /** Tests whether the state store lists a member, as current or as removed. */
     private static boolean isCurrentOrRemovedMember(StateReader state, long memberId) {
         return state.membership().isRemoved(memberId)
-                || state.membership().members().stream().anyMatch(member -> member.id() == memberId);
+                || state.membership().members().stream()
+                        .anyMatch(member -> member.id() == memberId);
     }
 
     /**

@@ -140,7 +140,8 @@ public final class IdentityGate {
         return waitTicks.get() > 0
                 && state.membership().members().size() == 1
                 && (startedWithoutEntries
-                        || identity.listsAny(id -> id != memberId && !state.membership().isRemoved(id)));
+                        || identity.listsAny(
+                                id -> id != memberId && !state.membership().isRemoved(id)));
     }
 
     /** Returns the ID of this member. */

@@ -250,7 +250,9 @@ public final class ReconfigValidator {
 
     /** Returns the member with the given ID. */
     public Optional<Member> member(long id) {
-        return state.membership().members().stream().filter(member -> member.id() == id).findFirst();
+        return state.membership().members().stream()
+                .filter(member -> member.id() == id)
+                .findFirst();
     }
 
     private EtcdException logRejection(String operation, long id, EtcdError error) {

@@ -277,7 +277,9 @@ final class ReconfigValidatorTest {
     }
 
     private void addStartedMember(long id) {
-        if (state.membership().members().stream().noneMatch(member -> member.id() == id)) addUnstartedMember(id);
+        if (state.membership().members().stream().noneMatch(member -> member.id() == id)) {
+            addUnstartedMember(id);
+        }
         apply(new Command.MemberAttributes(id, "m" + id, List.of("http://client:" + id)));
     }
 

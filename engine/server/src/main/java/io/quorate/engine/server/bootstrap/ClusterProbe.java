@@ -111,13 +111,15 @@ final class ClusterProbe {
                             .formatted(version, ServerVersion.CLUSTER));
         }
         // etcd does not send the header.
- int protocolVersion = members.header(ExistingCluster.PROTOCOL_HEADER).map(Integer::parseInt).orElse(ClusterProtocol.ETCD);
- if (!ClusterProtocol.isSupported(protocolVersion)) {
+        int protocolVersion =
+                members.header(ExistingCluster.PROTOCOL_HEADER)
+                        .map(Integer::parseInt)
+                        .orElse(ClusterProtocol.ETCD);
+        if (!ClusterProtocol.isSupported(protocolVersion)) {
             throw new ConfigException(
                     "incompatible with current running cluster: "
                             + ClusterProtocol.unsupportedMessage(protocolVersion));
         }
-        
     }
 
     private Response get(HttpClient client, MemberUrl peer, String path) throws IOException {

@@ -127,7 +127,11 @@ public final class MemberBackup {
         try (StateWriter stateMachine = StateWriter.open(state)) {
             LogReplayer.replay(from.log(), stateMachine, this::shouldReplay);
             self = findLocalMember(stateMachine, from.log().identity());
-            result = new Result(stateMachine.kv().keyCount(), stateMachine.v2Store().index(), v3Omitted);
+            result =
+                    new Result(
+                            stateMachine.kv().keyCount(),
+                            stateMachine.v2Store().index(),
+                            v3Omitted);
         }
         makeSingleMemberCluster(self, state, log);
         return result;
@@ -146,7 +150,10 @@ public final class MemberBackup {
                 }
                 if (!included && keyspace.equals(Keyspaces.META)) {
                     // The protocol version selects the rules by which the log is replayed.
-                    installer.put(keyspace, MetaStore.key(ClusterProtocol.META_KEY), ClusterProtocol.load(view).encode());
+                    installer.put(
+                            keyspace,
+                            MetaStore.key(ClusterProtocol.META_KEY),
+                            ClusterProtocol.load(view).encode());
                 }
             }
             installer.commit();

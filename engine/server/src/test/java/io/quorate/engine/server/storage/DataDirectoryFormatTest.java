@@ -84,7 +84,7 @@ class DataDirectoryFormatTest {
         assertFalse(Files.exists(layout.walDir()));
     }
 
-    /** etcd starts as an empty member on a directory whose guards have been deleted. */
+    /** etcd starts as an empty member on a directory whose guard has been removed. */
     @Test
     void directoryWithDataOfBothProgramsIsRejectedUntilOneIsMoved() throws Exception {
         Path walDir = Files.createDirectory(unpackWithoutGuard().walDir());
@@ -105,8 +105,7 @@ class DataDirectoryFormatTest {
 
     private MemberLayout unpackWithoutGuard() throws IOException {
         MemberLayout layout = unpack(MemberDescriptor.FORMAT, "file");
-        Files.delete(layout.walDir().resolve(EtcdGuard.NAME));
-        Files.delete(layout.walDir());
+        Files.move(layout.walDir(), directory.resolve("moved-guard"));
         return layout;
     }
 

@@ -246,10 +246,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private String validateDowngrade(DowngradeValidator.Version target) {
-        String currentVersion = DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
+        String currentVersion =
+                DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
         CallTrace.awaitReadBarrier(node);
         DowngradeValidator.validateTarget(
-                target, node.state().membership().clusterVersion(), node.state().membership().downgrade());
+                target,
+                node.state().membership().clusterVersion(),
+                node.state().membership().downgrade());
         return currentVersion;
     }
 
