@@ -33,10 +33,20 @@ public final class ServerMember implements RunningMember {
             String clientUrl,
             String initialCluster,
             String token) {
-        
+
         this.server =
                 EtcdServer.start(
-                        ServerConfig.DEFAULT.with(NAME, name).with(DATA_DIR, dataDir).with(LISTEN_PEER_URLS, peerUrl).with(INITIAL_ADVERTISE_PEER_URLS, peerUrl).with(LISTEN_CLIENT_URLS, clientUrl).with(ADVERTISE_CLIENT_URLS, clientUrl).with(INITIAL_CLUSTER, initialCluster).with(INITIAL_CLUSTER_TOKEN, token).with(STORAGE_LOG, storage).with(STORAGE_STATE, storage));
+                        ServerConfig.DEFAULT
+                                .with(NAME, name)
+                                .with(DATA_DIR, dataDir)
+                                .with(LISTEN_PEER_URLS, peerUrl)
+                                .with(INITIAL_ADVERTISE_PEER_URLS, peerUrl)
+                                .with(LISTEN_CLIENT_URLS, clientUrl)
+                                .with(ADVERTISE_CLIENT_URLS, clientUrl)
+                                .with(INITIAL_CLUSTER, initialCluster)
+                                .with(INITIAL_CLUSTER_TOKEN, token)
+                                .with(STORAGE_LOG, storage)
+                                .with(STORAGE_STATE, storage));
     }
 
     @Override

@@ -162,8 +162,7 @@ public final class Launcher {
         try {
             ServerConfig config =
                     buildConfig(
-                            parsedArguments,
-                            CommandLine.redact(arguments, Setting::redactForHttp));
+                            parsedArguments, CommandLine.redact(arguments, Setting::redactForHttp));
             logArguments(arguments);
             DistributionDefaults.read(home).product().ifPresent(this::logProduct);
             return Optional.of(config);
@@ -187,10 +186,15 @@ public final class Launcher {
         String configFile = parsedArguments.values().get(CONFIG_FILE);
         if (configFile.isEmpty()) configFile = environment.getOrDefault("ETCD_CONFIG_FILE", "");
         if (configFile.isEmpty()) {
-            Configuration values = applyDefaults(EnvironmentVariables.apply(environment, parsedArguments.values(), log));
+            Configuration values =
+                    applyDefaults(
+                            EnvironmentVariables.apply(environment, parsedArguments.values(), log));
             return ServerConfigFactory.build(values, false, home, log, redactedCommandLine);
         }
-        Configuration values = applyDefaults(ConfigFile.read(Path.of(configFile), log).withDefaults(parsedArguments.values().defaultOverrides()));
+        Configuration values =
+                applyDefaults(
+                        ConfigFile.read(Path.of(configFile), log)
+                                .withDefaults(parsedArguments.values().defaultOverrides()));
         try {
             return ServerConfigFactory.build(values, true, home, log, redactedCommandLine);
         } finally {
@@ -204,7 +208,8 @@ public final class Launcher {
 
     private Configuration applyDefaults(Configuration values) {
         DistributionConfig distribution = DistributionDefaults.read(home);
-        return DistributionDefaults.apply(distribution, RecordedPlugins.apply(distribution, values), log);
+        return DistributionDefaults.apply(
+                distribution, RecordedPlugins.apply(distribution, values), log);
     }
 
     private void logProduct(DistributionConfig.Product product) {
@@ -254,8 +259,7 @@ public final class Launcher {
 
     private static boolean usesTls(ServerConfig config) {
         return config.get(LISTEN_PEER_URLS).stream().anyMatch(url -> url.isSecure())
-                || config.allClientListenUrls().stream()
-                        .anyMatch(url -> url.isSecure());
+                || config.allClientListenUrls().stream().anyMatch(url -> url.isSecure());
     }
 
     private void startCipherWarmup() {
@@ -292,9 +296,9 @@ public final class Launcher {
                         || message.startsWith("--initial-cluster has");
         if (!isMembershipError) return;
         log.error("bootstrap failed", "error", failure);
-        String peerUrls = String.join(",", MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)));
-        if (config.discovery().initialCluster()
-                .equals(INITIAL_CLUSTER.defaultValue())) {
+        String peerUrls =
+                String.join(",", MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)));
+        if (config.discovery().initialCluster().equals(INITIAL_CLUSTER.defaultValue())) {
             log.warn("forgot to set --initial-cluster?");
         }
         if (peerUrls.equals(INITIAL_ADVERTISE_PEER_URLS.defaultValue())) {

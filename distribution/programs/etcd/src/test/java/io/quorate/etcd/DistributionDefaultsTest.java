@@ -3,6 +3,7 @@ package io.quorate.etcd;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -114,11 +115,9 @@ class DistributionDefaultsTest {
     void userDiscoveryMethodOverridesDefault() throws Exception {
         writeDistributionConfig("--discovery-endpoints=http://a:1", "--discovery-token=t");
         assertEquals("token", buildConfig().discovery().plugin());
+        assertEquals("token", buildConfig("--discovery-endpoints=http://b:1").discovery().plugin());
         assertEquals(
-                "token", buildConfig("--discovery-endpoints=http://b:1").discovery().plugin());
-        assertEquals(
-                "static",
-                buildConfig("--initial-cluster=default=http://b:1").discovery().plugin());
+                "static", buildConfig("--initial-cluster=default=http://b:1").discovery().plugin());
         assertEquals("acme", buildConfig("--discovery-plugin=acme").discovery().plugin());
     }
 

@@ -147,7 +147,10 @@ class EarlierReleaseFlagsTest {
 
     private CorruptCheck corruptCheck(Map<String, String> environment, String... flags)
             throws UsageException {
-        return CorruptCheck.of(configure(environment, flags).orElseThrow(() -> new AssertionError(log.text())).settings());
+        return CorruptCheck.of(
+                configure(environment, flags)
+                        .orElseThrow(() -> new AssertionError(log.text()))
+                        .settings());
     }
 
     private Optional<ServerConfig> configure(Map<String, String> environment, String... flags)

@@ -12,6 +12,7 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -205,8 +206,7 @@ class LauncherTest {
                                         + " --peer-trusted-ca-file pt --peer-cert-allowed-cn x,y"
                                         + " --peer-skip-client-san-verification"
                                         + " --peer-auto-tls --self-signed-cert-validity 4")
-                        .orElseThrow()
-                        ;
+                        .orElseThrow();
         assertEquals(
                 "cert = c, key = k, client-cert=, client-key=, trusted-ca = ,"
                         + " client-cert-auth = false, crl-file = ",
@@ -243,8 +243,8 @@ class LauncherTest {
                                         + " --discovery-setting=acme.key=open=sesame"
                                         + " --initial-cluster-token t")
                         .orElseThrow();
-var selectedBootstrap = config.discovery();
-assertEquals("acme", selectedBootstrap.plugin());
+        var selectedBootstrap = config.discovery();
+        assertEquals("acme", selectedBootstrap.plugin());
         assertEquals(Map.of("region", "eu", "key", "open=sesame"), selectedBootstrap.settings());
         assertEquals("t", config.get(INITIAL_CLUSTER_TOKEN));
         assertFalse(selectedBootstrap.toString().contains("sesame"), selectedBootstrap::toString);
@@ -398,7 +398,11 @@ assertEquals("acme", selectedBootstrap.plugin());
 
     @Test
     void lastValueOfRepeatedFeatureGateWins() {
-        assertEquals(Configuration.DEFAULT.get(FEATURE_GATES), buildConfig("--feature-gates=InitialCorruptCheck=true,InitialCorruptCheck=false").orElseThrow().get(FEATURE_GATES));
+        assertEquals(
+                Configuration.DEFAULT.get(FEATURE_GATES),
+                buildConfig("--feature-gates=InitialCorruptCheck=true,InitialCorruptCheck=false")
+                        .orElseThrow()
+                        .get(FEATURE_GATES));
     }
 
     @Test
@@ -409,10 +413,13 @@ assertEquals("acme", selectedBootstrap.plugin());
     @Tag("FL-97")
     void maintenanceFlagsAreApplied() {
         Configuration defaults = buildConfig("--name a").orElseThrow().settings();
-assertEquals(2L << 30, MemberSettings.effectiveQuotaBytes(defaults));
-assertEquals(new CorruptCheck(false, Duration.ZERO, Duration.ZERO), CorruptCheck.of(defaults));
-assertEquals(new CompactionThrottle(1000, Duration.ofMillis(10)), CompactionThrottle.of(defaults));
-Configuration settings =
+        assertEquals(2L << 30, MemberSettings.effectiveQuotaBytes(defaults));
+        assertEquals(
+                new CorruptCheck(false, Duration.ZERO, Duration.ZERO), CorruptCheck.of(defaults));
+        assertEquals(
+                new CompactionThrottle(1000, Duration.ofMillis(10)),
+                CompactionThrottle.of(defaults));
+        Configuration settings =
                 buildConfig(
                                 "--quota-backend-bytes=-1 --corrupt-check-time=1h"
                                         + " --compact-hash-check-time=2m --compaction-batch-limit=7"
@@ -420,11 +427,14 @@ Configuration settings =
                                         + " --feature-gates=CompactHashCheck=true,InitialCorruptCheck=true")
                         .orElseThrow()
                         .settings();
-assertEquals(-1, MemberSettings.effectiveQuotaBytes(settings));
-assertEquals(new AutoCompaction.Off(), settings.get(AUTO_COMPACTION_RETENTION));
-assertEquals(new CorruptCheck(true, Duration.ofHours(1), Duration.ofMinutes(2)), CorruptCheck.of(settings));
-assertEquals(new CompactionThrottle(7, Duration.ofMillis(2)), CompactionThrottle.of(settings));
-assertEquals(Duration.ofSeconds(1), settings.get(WARNING_APPLY_DURATION));
+        assertEquals(-1, MemberSettings.effectiveQuotaBytes(settings));
+        assertEquals(new AutoCompaction.Off(), settings.get(AUTO_COMPACTION_RETENTION));
+        assertEquals(
+                new CorruptCheck(true, Duration.ofHours(1), Duration.ofMinutes(2)),
+                CorruptCheck.of(settings));
+        assertEquals(
+                new CompactionThrottle(7, Duration.ofMillis(2)), CompactionThrottle.of(settings));
+        assertEquals(Duration.ofSeconds(1), settings.get(WARNING_APPLY_DURATION));
     }
 
     @ParameterizedTest
@@ -536,7 +546,9 @@ assertEquals(Duration.ofSeconds(1), settings.get(WARNING_APPLY_DURATION));
             String gates, String ignoredGate, boolean initialCorruptCheck) {
         ServerConfig config = buildConfig("--feature-gates=" + gates).orElseThrow();
         assertTrue(log.containsLine("feature gate has no effect", ignoredGate), log.text());
-        assertEquals(initialCorruptCheck, config.get(FEATURE_GATES).contains(FeatureGate.INITIAL_CORRUPT_CHECK));
+        assertEquals(
+                initialCorruptCheck,
+                config.get(FEATURE_GATES).contains(FeatureGate.INITIAL_CORRUPT_CHECK));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.quorate.proxy;
 
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ServerServiceDefinition;
@@ -66,7 +67,9 @@ public final class TestMember implements AutoCloseable {
         services =
                 V3Services.create(
                         node,
-                        ServiceSettings.DEFAULT.with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms").with(BCRYPT_COST, 4),
+                        ServiceSettings.DEFAULT
+                                .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms")
+                                .with(BCRYPT_COST, 4),
                         rpcMetrics);
     }
 

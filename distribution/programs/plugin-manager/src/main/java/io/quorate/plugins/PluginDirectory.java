@@ -58,8 +58,8 @@ final class PluginDirectory {
      * @param nameOrEmpty the name of the subdirectory; empty to use the plugin's name
      * @throws IOException if the plugin cannot be fetched, fails verification or is already
      *     installed
-     * @throws io.quorate.api.common.ConfigException if the jars are not a valid plugin for
-     *     this server
+     * @throws io.quorate.api.common.ConfigException if the jars are not a valid plugin for this
+     *     server
      */
     InstallResult install(PluginSource source, String nameOrEmpty) throws IOException {
         DurableFiles.createDirectories(directory);

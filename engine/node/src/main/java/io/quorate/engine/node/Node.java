@@ -2,6 +2,7 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
@@ -67,7 +68,7 @@ public final class Node implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final NodeConfig config;
-    
+
     private final NodeRuntime runtime;
     private final NodeComponents components;
     private final AdmissionGate admission;
@@ -107,8 +108,7 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Starts a member that may have peers. Otherwise behaves like the standalone
-     * variant.
+     * Starts a member that may have peers. Otherwise behaves like the standalone variant.
      *
      * @throws io.quorate.spi.transport.TransportException if a peer address cannot be bound
      */
@@ -154,18 +154,11 @@ public final class Node implements AutoCloseable {
             NodeListener listener,
             NodeRuntime runtime) {
         this.config = config;
-        
+
         this.runtime = runtime;
         this.components =
                 new NodeComponents(
-                        config,
-                        cluster,
-                        log,
-                        store,
-                        registry,
-                        listener,
-                        runtime,
-                        this::halt);
+                        config, cluster, log, store, registry, listener, runtime, this::halt);
         var etcdMembers =
                 new EtcdMemberDetector(
                         memberId(),
@@ -192,7 +185,9 @@ public final class Node implements AutoCloseable {
         components.negotiator.tick();
         components.versionMonitor.tick();
         admission.tick();
-        components.diskMonitor.tick(alarm -> components.proposer.proposeIdempotent(new Command.RaiseAlarm(alarm)), components.applyLoop::retryCommit);
+        components.diskMonitor.tick(
+                alarm -> components.proposer.proposeIdempotent(new Command.RaiseAlarm(alarm)),
+                components.applyLoop::retryCommit);
         components.shutdown.tick();
     }
 
@@ -479,8 +474,7 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Hashes the keys up to a revision; see {@link KvReader#hashKv}. Blocks while it reads
-     * them.
+     * Hashes the keys up to a revision; see {@link KvReader#hashKv}. Blocks while it reads them.
      */
     public KvHash hashKv(long revision) {
         return components.maintenance.hashKv(revision);
@@ -612,11 +606,7 @@ public final class Node implements AutoCloseable {
 
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
-        return components
-                .replica.view()
-                .conf()
-                .learners()
-                .contains(components.identity.memberId());
+        return components.replica.view().conf().learners().contains(components.identity.memberId());
     }
 
     /** Returns the highest log index known to be committed. */
@@ -715,5 +705,4 @@ public final class Node implements AutoCloseable {
             components.log.close();
         }
     }
-
 }

@@ -177,12 +177,11 @@ final class NodeComponents {
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
     private final LongSupplier nanoTime;
-    
+
     private final PendingProposals pendingProposals;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
     private final CorruptionChecker corruptionChecker;
-    
 
     /**
      * Creates all components.
@@ -208,13 +207,17 @@ final class NodeComponents {
         this.metrics = new NodeMetrics(registry);
         this.log = log;
         this.store = new InstrumentedStateStore(store, metrics, nanoTime);
-        this.writer = StateWriter.open(this.store, StateOptions.DEFAULT.with(config.memory()), task -> runtime.workers().execute("watch-dispatch", task));
- this.state = writer.reader();
+        this.writer =
+                StateWriter.open(
+                        this.store,
+                        StateOptions.DEFAULT.with(config.memory()),
+                        task -> runtime.workers().execute("watch-dispatch", task));
+        this.state = writer.reader();
 
         // Identity and initial state.
         var etcdApplySettings =
                 new EtcdApplySettings(config.minLeaseTtl(), config.get(MAX_LEARNERS));
-        
+
         var bootstrap = Bootstrap.of(config, cluster, log, state);
         writer.setEtcdSettings(etcdApplySettings);
         this.identity = bootstrap.identity();
@@ -225,21 +228,25 @@ final class NodeComponents {
 
         // Shutdown handling and the inputs of the Raft loop.
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
-        this.replica = new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
+        this.replica =
+                new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
         this.readLimit = new PendingRequestLimit(memory.reads());
         this.renewalLimit = new PendingRequestLimit(memory.renewals());
-        this.inbox =
-                new RaftInbox(config, memory, nanoTime, shutdown::isStopping);
+        this.inbox = new RaftInbox(config, memory, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
-                        config.settings(), state.storage()::quotaBytes, state.kv()::hasCompactedHistory);
+                        config.settings(),
+                        state.storage()::quotaBytes,
+                        state.kv()::hasCompactedHistory);
         this.stateMemory = registerMemoryShares(config, log, store, state, registry);
-        this.diskMonitor =
-                new DiskSpaceMonitor(memberId, state::alarms);
+        this.diskMonitor = new DiskSpaceMonitor(memberId, state::alarms);
         this.pendingProposals = new PendingProposals(metrics);
-        this.submitter = new ProposalSubmitter(config, memory, requestIds, pendingProposals, inbox, metrics, nanoTime);
-        this.proposer = new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
+        this.submitter =
+                new ProposalSubmitter(
+                        config, memory, requestIds, pendingProposals, inbox, metrics, nanoTime);
+        this.proposer =
+                new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
 
         // Maintenance. A member that fails the initial corruption check serves no requests.
         this.maintenance = new MaintenanceOperations(state, registry, nanoTime, shutdown::fail);
@@ -248,7 +255,8 @@ final class NodeComponents {
         this.peerClient = new PeerHttpClient(timeout, socketFactory);
         this.renewalClient = new PeerHttpClient(timeout, socketFactory);
         var hashClient =
-                new PeerHashClient(identity, identityGate::identity, state.membership()::members, peerClient);
+                new PeerHashClient(
+                        identity, identityGate::identity, state.membership()::members, peerClient);
         boolean standalone = transport.isEmpty();
         this.corruptionChecker =
                 createCorruptionChecker(
@@ -276,11 +284,17 @@ final class NodeComponents {
         // accepts new tokens.
         this.publisher =
                 new MemberPublisher(
-                        identity, config, timeout, attributes -> authentication.runAndRecordSyncPoint(() -> proposer.proposeIdempotent(attributes)), shutdown::isStopping);
-        var versionClient = new PeerVersionClient(memberId, state.membership()::members, peerClient);
+                        identity,
+                        config,
+                        timeout,
+                        attributes ->
+                                authentication.runAndRecordSyncPoint(
+                                        () -> proposer.proposeIdempotent(attributes)),
+                        shutdown::isStopping);
+        var versionClient =
+                new PeerVersionClient(memberId, state.membership()::members, peerClient);
         boolean requestsEtcdProtocol =
-                transport.filter(TransportFactory::supportsEtcdPeers)
-                        .isPresent();
+                transport.filter(TransportFactory::supportsEtcdPeers).isPresent();
         this.negotiator =
                 new ProtocolNegotiator(
                         memberId,
@@ -309,10 +323,15 @@ final class NodeComponents {
         this.lessor = createLessor();
 
         // Raft, the peers, and the Raft and apply loops.
-        var snapshotFormat = new VersionedSnapshotFormat(transport.map(TransportFactory::etcdSnapshotFormat).orElse(SnapshotFormat.NATIVE));
+        var snapshotFormat =
+                new VersionedSnapshotFormat(
+                        transport
+                                .map(TransportFactory::etcdSnapshotFormat)
+                                .orElse(SnapshotFormat.NATIVE));
         var snapshots = new OutgoingSnapshots(state.storage()::view, snapshotFormat);
         var storage =
-                new RaftLogStorage(log,
+                new RaftLogStorage(
+                        log,
                         metrics.logBytesWritten::add,
                         memory.logBuffer().capacityBytes(),
                         state.applied().index(),
@@ -323,7 +342,8 @@ final class NodeComponents {
         this.appendStatistics = new AppendStatistics(nanoTime);
         this.peers = transport.map(this::createPeerManager);
         this.reconfigValidator =
-                new ReconfigValidator(config.settings(),
+                new ReconfigValidator(
+                        config.settings(),
                         memberId,
                         state,
                         peers.map(present -> present::connectedSince),
@@ -336,7 +356,6 @@ final class NodeComponents {
                         diskMonitor::isDiskFull,
                         nanoTime.getAsLong());
         this.raftLoop = createRaftLoop(rawNode, storage, snapshots, requestIds.next());
-        
 
         // Operations that need more than one proposal.
         this.leadershipTransfer =
@@ -362,19 +381,10 @@ final class NodeComponents {
                         nanoTime);
     }
 
-
-
-
-
-
-
-
-
-
     /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */
     void closeState() {
- writer.close();
- }
+        writer.close();
+    }
 
     /** Starts automatic compaction and the periodic corruption checks. */
     PeriodicTasks startPeriodicTasks() {
@@ -409,7 +419,9 @@ final class NodeComponents {
                 new Lessor.Timing(
                         config.electionTimeout().toNanos(),
                         config.requestTimeout().toNanos(),
-                        config.get(FEATURE_GATES).contains(FeatureGate.LEASE_CHECKPOINT) ? LEASE_CHECKPOINT_INTERVAL.toNanos() : 0);
+                        config.get(FEATURE_GATES).contains(FeatureGate.LEASE_CHECKPOINT)
+                                ? LEASE_CHECKPOINT_INTERVAL.toNanos()
+                                : 0);
         return new Lessor(
                 state,
                 new Lessor.Host() {
@@ -454,11 +466,27 @@ final class NodeComponents {
                 config.electionTimeout().toNanos());
     }
 
-
     private PeerManager createPeerManager(TransportFactory transport) {
-        var snapshots = new SnapshotTransfers(identity.memberId(), new VersionedSnapshotFormat(transport.etcdSnapshotFormat()), writer::beginInstall, inbox::postFromPeer, shutdown::fail, diskMonitor, metrics.snapshots, nanoTime);
+        var snapshots =
+                new SnapshotTransfers(
+                        identity.memberId(),
+                        new VersionedSnapshotFormat(transport.etcdSnapshotFormat()),
+                        writer::beginInstall,
+                        inbox::postFromPeer,
+                        shutdown::fail,
+                        diskMonitor,
+                        metrics.snapshots,
+                        nanoTime);
         var self = new Peer(identity.memberId(), config.peerUrls());
-        return new PeerManager(state, inbox::postFromPeer, shutdown, new ProtocolGate(state, negotiator), identityGate, snapshots, appendStatistics, handler -> transport.open(identity.clusterId(), self, handler));
+        return new PeerManager(
+                state,
+                inbox::postFromPeer,
+                shutdown,
+                new ProtocolGate(state, negotiator),
+                identityGate,
+                snapshots,
+                appendStatistics,
+                handler -> transport.open(identity.clusterId(), self, handler));
     }
 
     private RawNode createRawNode(Bootstrap bootstrap, RaftLogStorage storage) {
@@ -488,23 +516,91 @@ final class NodeComponents {
         return rawNode;
     }
 
-
-
     private ApplyLoop createApplyLoop() {
-        var checkpointer = new Checkpointer(config, memory.applyBytes(), log::sizeOnDisk, nanoTime, metrics.checkpoints, position -> inbox.post(new RaftEvent.Checkpointed(position)), shutdown::fail, diskMonitor);
-        var observer = new ApplyObserver(metrics, identity, state.membership().clusterVersion().orElse(""), publisher.versionKnown(), versionMonitor::updateIfNeeded, config.get(WARNING_APPLY_DURATION), runtime.wallClock());
-        var compaction = new CompactionScheduler(writer, CompactionThrottle.of(config.settings()), quota, stateMemory, observer, metrics.ranges::value, nanoTime);
+        var checkpointer =
+                new Checkpointer(
+                        config,
+                        memory.applyBytes(),
+                        log::sizeOnDisk,
+                        nanoTime,
+                        metrics.checkpoints,
+                        position -> inbox.post(new RaftEvent.Checkpointed(position)),
+                        shutdown::fail,
+                        diskMonitor);
+        var observer =
+                new ApplyObserver(
+                        metrics,
+                        identity,
+                        state.membership().clusterVersion().orElse(""),
+                        publisher.versionKnown(),
+                        versionMonitor::updateIfNeeded,
+                        config.get(WARNING_APPLY_DURATION),
+                        runtime.wallClock());
+        var compaction =
+                new CompactionScheduler(
+                        writer,
+                        CompactionThrottle.of(config.settings()),
+                        quota,
+                        stateMemory,
+                        observer,
+                        metrics.ranges::value,
+                        nanoTime);
         SpaceAlarm spaceAlarm = proposer.spaceAlarm();
-        var applier = new EntryApplier(writer, replica, pendingProposals, spaceAlarm, observer, subscriber, lessor, authentication, nanoTime);
-        return new ApplyLoop(writer, applier, checkpointer, compaction, spaceAlarm, inbox, shutdown, runtime);
+        var applier =
+                new EntryApplier(
+                        writer,
+                        replica,
+                        pendingProposals,
+                        spaceAlarm,
+                        observer,
+                        subscriber,
+                        lessor,
+                        authentication,
+                        nanoTime);
+        return new ApplyLoop(
+                writer, applier, checkpointer, compaction, spaceAlarm, inbox, shutdown, runtime);
     }
 
-    private RaftLoop createRaftLoop(RawNode rawNode, RaftLogStorage storage, OutgoingSnapshots snapshots, long initialReadId) {
-        var logWriter = new LogWriter(storage, memory.logBuffer(), diskMonitor, new LogCompactor(config, subscriber), inbox, applyLoop::install);
-        var proposals = new ProposalQueue(config, memory.logBuffer(), pendingProposals, replica, inbox, new TimeoutClassifier(config, replica, reconfigValidator)::classify, LeaderConfirmation.revocationDelayNanos(config.electionTimeout().toNanos()), runtime);
-        var outbox = new PeerOutbox(peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE), snapshots, new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats), nanoTime);
+    private RaftLoop createRaftLoop(
+            RawNode rawNode,
+            RaftLogStorage storage,
+            OutgoingSnapshots snapshots,
+            long initialReadId) {
+        var logWriter =
+                new LogWriter(
+                        storage,
+                        memory.logBuffer(),
+                        diskMonitor,
+                        new LogCompactor(config, subscriber),
+                        inbox,
+                        applyLoop::install);
+        var proposals =
+                new ProposalQueue(
+                        config,
+                        memory.logBuffer(),
+                        pendingProposals,
+                        replica,
+                        inbox,
+                        new TimeoutClassifier(config, replica, reconfigValidator)::classify,
+                        LeaderConfirmation.revocationDelayNanos(config.electionTimeout().toNanos()),
+                        runtime);
+        var outbox =
+                new PeerOutbox(
+                        peers.<PeerSender>map(present -> present).orElse(PeerSender.NONE),
+                        snapshots,
+                        new HeartbeatDelayDetector(config.tick(), metrics.lateHeartbeats),
+                        nanoTime);
         var reads = new ReadIndexQueue(metrics, initialReadId);
-        return new RaftLoop(inbox, rawNode, replica, logWriter, proposals, reads, outbox, stallDetector, new RaftCallbacks());
+        return new RaftLoop(
+                inbox,
+                rawNode,
+                replica,
+                logWriter,
+                proposals,
+                reads,
+                outbox,
+                stallDetector,
+                new RaftCallbacks());
     }
 
     /** Gives the learner promoter access to this member. */
@@ -537,8 +633,6 @@ final class NodeComponents {
             applyLoop.apply(entries, responses);
         }
 
-
-
         @Override
         public void onLeaderReady(long term) {
             lessor.promote(term);
@@ -554,7 +648,6 @@ final class NodeComponents {
         public void onLeaderAppend(List<Entry> entries) {
             lessor.onAppended(entries);
         }
-
 
         @Override
         public void scheduleEarlyCampaign(int rank) {
@@ -572,7 +665,6 @@ final class NodeComponents {
             }
         }
 
-
         @Override
         public void onFailure(Throwable cause) {
             shutdown.fail(cause);
@@ -588,7 +680,9 @@ final class NodeComponents {
             MetricRegistry registry) {
         MemoryBudget memory = config.memory();
         LongSupplier stateBytes =
-                () -> state.storage().memoryBytes() + (config.stateInHeap() ? store.sizeOnDisk() : 0);
+                () ->
+                        state.storage().memoryBytes()
+                                + (config.stateInHeap() ? store.sizeOnDisk() : 0);
         LongSupplier storageBytes =
                 () -> log.memoryBytes() + (config.stateInHeap() ? 0 : store.memoryBytes());
         MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);

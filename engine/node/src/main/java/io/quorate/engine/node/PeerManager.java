@@ -78,14 +78,14 @@ final class PeerManager implements PeerSender, AutoCloseable {
 
     private final long localId;
     private final StateReader state;
- 
+
     private final Consumer<RaftEvent> raftEventSink;
     private final ShutdownCoordinator shutdown;
     private final ProtocolGate gate;
     private final IdentityGate identityGate;
     private final SnapshotTransfers snapshots;
     private final AppendStatistics appendStatistics;
-    
+
     private final Transport transport;
 
     // Encoded messages awaiting the next flush, by member ID. Confined to the Raft thread.
@@ -98,7 +98,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
     private final Map<Long, Peer> recordedPeers = new HashMap<>();
     private final Map<Long, Peer> announcedPeers = new LinkedHashMap<>();
     private int ticks;
-    
 
     /** Admits one thread at a time to decoding that needs much more memory than its input. */
     private final ReentrantLock largeDecodeLock = new ReentrantLock(/* fair= */ true);
@@ -114,7 +113,15 @@ final class PeerManager implements PeerSender, AutoCloseable {
      *     removed, and if the data directory is not that of this member
      * @param transportOpener opens the transport, given the handler of its callbacks
      */
-    PeerManager(StateReader state, Consumer<RaftEvent> raftEventSink, ShutdownCoordinator shutdown, ProtocolGate gate, IdentityGate identityGate, SnapshotTransfers snapshots, AppendStatistics appendStatistics, Function<PeerHandler, Transport> transportOpener) {
+    PeerManager(
+            StateReader state,
+            Consumer<RaftEvent> raftEventSink,
+            ShutdownCoordinator shutdown,
+            ProtocolGate gate,
+            IdentityGate identityGate,
+            SnapshotTransfers snapshots,
+            AppendStatistics appendStatistics,
+            Function<PeerHandler, Transport> transportOpener) {
         this.localId = identityGate.memberId();
         this.state = state;
         this.raftEventSink = raftEventSink;
@@ -222,11 +229,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         LOG.log(
                 INFO,
                 "removed remote peer",
-                LogFields.of(
-                        "local-member-id",
-                        hex(localId),
-                        "removed-remote-peer-id",
-                        hex(id)));
+                LogFields.of("local-member-id", hex(localId), "removed-remote-peer-id", hex(id)));
     }
 
     @Override
@@ -267,8 +270,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
         snapshots.send(transport, message, encode(envelope), view);
     }
 
-
-
     /**
      * Returns the {@link System#nanoTime} at which a peer connected, or empty if it is
      * disconnected.
@@ -286,7 +287,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
     public boolean awaitsFormerPeers() {
         return identityGate.awaitsFormerPeers();
     }
-
 
     /** Returns the number of connected peers. */
     synchronized int connectedPeerCount() {
@@ -307,9 +307,7 @@ final class PeerManager implements PeerSender, AutoCloseable {
         if (warning.equals(lastWarnings.put(peerId, warning))) {
             return;
         }
-        var fields =
-                LogFields.of(
-                        "local-member-id", hex(localId), "remote-peer-id", hex(peerId));
+        var fields = LogFields.of("local-member-id", hex(localId), "remote-peer-id", hex(peerId));
         fields.putAll(LogFields.of(keysAndValues));
         LOG.log(WARNING, warning, fields);
     }
@@ -432,7 +430,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
             }
         }
 
-        
         @Override
         public CompletableFuture<Void> receiveSnapshot(long from, byte[] header, InputStream body)
                 throws IOException {
@@ -453,7 +450,6 @@ final class PeerManager implements PeerSender, AutoCloseable {
                 throw new IOException(e.getMessage(), e);
             }
         }
-
 
         @Override
         public void onUnreachable(long to) {
@@ -491,14 +487,16 @@ final class PeerManager implements PeerSender, AutoCloseable {
             } else {
                 warnOnce(memberId, explanation);
             }
-            if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId)) shutdown.onRemoved();
+            if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId))
+                shutdown.onRemoved();
         }
 
         /** A restored member must not yield to a stranger from the cluster that it replaces. */
         private boolean mayReportRemoval(long peerId) {
             return identityGate.startedEmpty()
                     ? !state.membership().isRemoved(peerId)
-                    : state.membership().members().stream().anyMatch(member -> member.id() == peerId);
+                    : state.membership().members().stream()
+                            .anyMatch(member -> member.id() == peerId);
         }
     }
 }

@@ -31,8 +31,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Streams snapshots of the state store to and from peers, and reports the outcomes to the Raft loop.
- * Thread-safe.
+ * Streams snapshots of the state store to and from peers, and reports the outcomes to the Raft
+ * loop. Thread-safe.
  */
 final class SnapshotTransfers {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -58,7 +58,15 @@ final class SnapshotTransfers {
      * @param beginInstall stages a snapshot in the state store
      * @param onFailure stops the member if the cluster is too new for this build
      */
-    SnapshotTransfers(long memberId, SnapshotFormat snapshotFormat, Function<LogPosition, SnapshotInstaller> beginInstall, Consumer<RaftEvent> raftEventSink, Consumer<Throwable> onFailure, DiskSpaceMonitor diskMonitor, SnapshotMetrics metrics, LongSupplier nanoTime) {
+    SnapshotTransfers(
+            long memberId,
+            SnapshotFormat snapshotFormat,
+            Function<LogPosition, SnapshotInstaller> beginInstall,
+            Consumer<RaftEvent> raftEventSink,
+            Consumer<Throwable> onFailure,
+            DiskSpaceMonitor diskMonitor,
+            SnapshotMetrics metrics,
+            LongSupplier nanoTime) {
         this.memberId = memberId;
         this.snapshotFormat = snapshotFormat;
         this.beginInstall = beginInstall;
@@ -103,78 +111,75 @@ final class SnapshotTransfers {
      * @return a future that completes when the snapshot is installed or ignored
      */
     CompletableFuture<Void> receive(long from, Header header, InputStream body) throws IOException {
-            if (!snapshotPermit.tryAcquire()) {
-                throw new IOException("another snapshot is being received; retry later");
+        if (!snapshotPermit.tryAcquire()) {
+            throw new IOException("another snapshot is being received; retry later");
+        }
+        CompletableFuture<Void> outcome = null;
+        SnapshotMetrics.Transfer transfer = metrics.startReceive(from);
+        long start = nanoTime.getAsLong();
+        try {
+            outcome = stageSnapshot(from, header.decode(), body);
+        } catch (StorageException e) {
+            // The sender will retry.
+            if (e instanceof StorageException.NoSpaceException noSpace) {
+                diskMonitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, noSpace);
             }
-            CompletableFuture<Void> outcome = null;
-            SnapshotMetrics.Transfer transfer = metrics.startReceive(from);
-            long start = nanoTime.getAsLong();
-            try {
-                outcome = stageSnapshot(from, header.decode(), body);
-            } catch (StorageException e) {
-                // The sender will retry.
-                if (e instanceof StorageException.NoSpaceException noSpace) {
-                    diskMonitor.onNoSpace(DiskSpaceMonitor.Component.SNAPSHOT, noSpace);
-                }
-                throw new IOException("cannot store the snapshot: " + e.getMessage(), e);
-            } finally {
-                if (outcome == null) {
-                    transfer.end(false, nanoTime.getAsLong() - start);
-                    snapshotPermit.release();
-                }
-            }
-            return outcome.whenComplete((done, thrown) -> {
-                long nanos = nanoTime.getAsLong() - start;
-                transfer.end(thrown == null, nanos);
-                if (thrown == null) metrics.recordSave(nanos);
+            throw new IOException("cannot store the snapshot: " + e.getMessage(), e);
+        } finally {
+            if (outcome == null) {
+                transfer.end(false, nanoTime.getAsLong() - start);
                 snapshotPermit.release();
-            });
+            }
+        }
+        return outcome.whenComplete((done, thrown) -> {
+            long nanos = nanoTime.getAsLong() - start;
+            transfer.end(thrown == null, nanos);
+            if (thrown == null) metrics.recordSave(nanos);
+            snapshotPermit.release();
+        });
     }
 
-        private CompletableFuture<Void> stageSnapshot(long from, Message message, InputStream body)
-                throws IOException {
-            LOG.log(
-                    INFO,
-                    "receiving database snapshot",
-                    logFields(from, message.requireSnapshot()));
-            LogPosition position =
-                    new LogPosition(
-                            message.requireSnapshot().index(), message.requireSnapshot().term());
-            SnapshotInstaller installer = beginInstall.apply(position);
-            boolean staged = false;
-            try {
-                snapshotFormat.read(message.requireSnapshot(), body, installer);
-                installer.prepare();
-                diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
-                staged = true;
-            } catch (NewerClusterException e) {
-                onFailure.accept(
-                        new StorageException.IncompatibleFormatException(
-                                String.valueOf(e.getMessage())));
-                throw e;
-            } catch (IOException
-                    | StorageException.IncompatibleFormatException
-                    | StorageException.CorruptionException e) {
-                var fields = logFields(from, message.requireSnapshot());
-                fields.put("error", String.valueOf(e.getMessage()));
-                LOG.log(WARNING, "failed to receive database snapshot", fields);
-                throw e;
-            } finally {
-                if (!staged) {
-                    installer.close();
-                }
+    private CompletableFuture<Void> stageSnapshot(long from, Message message, InputStream body)
+            throws IOException {
+        LOG.log(INFO, "receiving database snapshot", logFields(from, message.requireSnapshot()));
+        LogPosition position =
+                new LogPosition(
+                        message.requireSnapshot().index(), message.requireSnapshot().term());
+        SnapshotInstaller installer = beginInstall.apply(position);
+        boolean staged = false;
+        try {
+            snapshotFormat.read(message.requireSnapshot(), body, installer);
+            installer.prepare();
+            diskMonitor.onSpaceAvailable(DiskSpaceMonitor.Component.SNAPSHOT);
+            staged = true;
+        } catch (NewerClusterException e) {
+            onFailure.accept(
+                    new StorageException.IncompatibleFormatException(
+                            String.valueOf(e.getMessage())));
+            throw e;
+        } catch (IOException
+                | StorageException.IncompatibleFormatException
+                | StorageException.CorruptionException e) {
+            var fields = logFields(from, message.requireSnapshot());
+            fields.put("error", String.valueOf(e.getMessage()));
+            LOG.log(WARNING, "failed to receive database snapshot", fields);
+            throw e;
+        } finally {
+            if (!staged) {
+                installer.close();
             }
-            ReceivedSnapshot receivedSnapshot =
-                    new ReceivedSnapshot(message, installer, new CompletableFuture<>());
-            raftEventSink.accept(new RaftEvent.SnapshotReceived(receivedSnapshot));
-            return receivedSnapshot
-                    .future()
-                    .thenRun(() ->
-                            LOG.log(
-                                    INFO,
-                                    "received database snapshot",
-                                    logFields(from, message.requireSnapshot())));
         }
+        ReceivedSnapshot receivedSnapshot =
+                new ReceivedSnapshot(message, installer, new CompletableFuture<>());
+        raftEventSink.accept(new RaftEvent.SnapshotReceived(receivedSnapshot));
+        return receivedSnapshot
+                .future()
+                .thenRun(() ->
+                        LOG.log(
+                                INFO,
+                                "received database snapshot",
+                                logFields(from, message.requireSnapshot())));
+    }
 
     private Map<String, Object> logFields(long peerId, Snapshot snapshot) {
         return LogFields.of(
@@ -198,5 +203,4 @@ final class SnapshotTransfers {
             view.close();
         }
     }
-
 }

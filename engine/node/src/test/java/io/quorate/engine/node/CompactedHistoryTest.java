@@ -6,6 +6,7 @@ import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -184,7 +185,7 @@ class CompactedHistoryTest {
     }
 
     private void start(long quota, NodeConfig config) {
-        
+
         var measuredStore =
                 new ForwardingStateStore(store) {
                     @Override
@@ -195,7 +196,14 @@ class CompactedHistoryTest {
                         return future;
                     }
                 };
-        member = new TestMember(config.with(QUOTA_BACKEND_BYTES, quota).with(COMPACTION_BATCH_LIMIT, 2).with(COMPACTION_SLEEP_INTERVAL, "1h"), log, measuredStore).awaitReady();
+        member =
+                new TestMember(
+                                config.with(QUOTA_BACKEND_BYTES, quota)
+                                        .with(COMPACTION_BATCH_LIMIT, 2)
+                                        .with(COMPACTION_SLEEP_INTERVAL, "1h"),
+                                log,
+                                measuredStore)
+                        .awaitReady();
         state = member.node.state();
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -93,10 +94,14 @@ class CompactionPauseTest {
     }
 
     private void start(Duration pause) {
-        
+
         member =
                 new TestMember(
-                                TestMember.CONFIG.with(COMPACTION_BATCH_LIMIT, BATCH_LIMIT).with(COMPACTION_SLEEP_INTERVAL, pause.isZero() ? "-1s" : GoDurations.format(pause)),
+                                TestMember.CONFIG
+                                        .with(COMPACTION_BATCH_LIMIT, BATCH_LIMIT)
+                                        .with(
+                                                COMPACTION_SLEEP_INTERVAL,
+                                                pause.isZero() ? "-1s" : GoDurations.format(pause)),
                                 new SimulatedLog(),
                                 new SimulatedStore(),
                                 new PauseCapturingWorkers(Workers.threads()))

@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -164,7 +165,8 @@ final class ElectionTickAdvanceTest {
             var storage = TestCluster.memoryProvider();
             node =
                     Node.start(
-                            TestMember.memberConfig(name, initialCluster, "test").with(INITIAL_ELECTION_TICK_ADVANCE, tickAdvanceEnabled),
+                            TestMember.memberConfig(name, initialCluster, "test")
+                                    .with(INITIAL_ELECTION_TICK_ADVANCE, tickAdvanceEnabled),
                             new ClusterEnvironment(
                                     Optional.of(network.transportFactory()),
                                     Optional.empty(),

@@ -4,6 +4,7 @@ import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -163,8 +164,8 @@ class LeaseExpiryTest {
         restart(configWithCheckpoints());
         grant(7, 1000);
         member.advanceClock(Duration.ofSeconds(400));
-        awaitCondition(
-                () -> member.node.state().leases().get(7).equals(Optional.of(new Lease(7, 1000, 600))));
+        awaitCondition(() ->
+                member.node.state().leases().get(7).equals(Optional.of(new Lease(7, 1000, 600))));
         restart(configWithCheckpoints());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 601)),
@@ -359,7 +360,9 @@ class LeaseExpiryTest {
     }
 
     private static NodeConfig configWithCheckpoints() {
-        return TestMember.CONFIG.with(FEATURE_GATES, "LeaseCheckpoint=true").with(MemoryBudget.ofMaxHeap());
+        return TestMember.CONFIG
+                .with(FEATURE_GATES, "LeaseCheckpoint=true")
+                .with(MemoryBudget.ofMaxHeap());
     }
 
     private Result.LeaseGrant grant(long id, long ttl) {
@@ -367,9 +370,7 @@ class LeaseExpiryTest {
     }
 
     private void put(String key, long lease) {
-        await(
-                member.node.propose(
-                        new Command.Put(bytes(key), bytes("v"), lease)));
+        await(member.node.propose(new Command.Put(bytes(key), bytes("v"), lease)));
     }
 
     private boolean hasMetricLine(String line) {

@@ -52,7 +52,8 @@ import java.util.stream.LongStream;
 @Timeout(60)
 final class PeerManagerTest {
     private final List<RaftEvent> events = new ArrayList<>();
-    private final ShutdownCoordinator shutdown = new ShutdownCoordinator(1, TestMember.CONFIG.tick(), failure -> {}, () -> {});
+    private final ShutdownCoordinator shutdown =
+            new ShutdownCoordinator(1, TestMember.CONFIG.tick(), failure -> {}, () -> {});
 
     /**
      * Members that start together can connect to each other before the constructor has returned.
@@ -65,7 +66,10 @@ final class PeerManagerTest {
         try (StateWriter state =
                 StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
             PeerManager peerManager =
-                    peerManager(state, false, handler -> {
+                    peerManager(
+                            state,
+                            false,
+                            handler -> {
                                 Thread connectingThread =
                                         Thread.ofPlatform()
                                                 .start(() -> {
@@ -92,13 +96,16 @@ final class PeerManagerTest {
 
     @Test
     void invalidMessagesDoNotReachRaft() throws Exception {
-        
+
         List<PeerHandler> handlers = new ArrayList<>();
         try (StateWriter state =
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        peerManager(state, false, handler -> {
+                        peerManager(
+                                state,
+                                false,
+                                handler -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
@@ -133,12 +140,15 @@ final class PeerManagerTest {
     @ValueSource(booleans = {false, true})
     void strangerCanReportTheRemovalOfAnEmptyMemberOnly(boolean restored) {
         List<PeerHandler> handlers = new ArrayList<>();
-        
+
         try (StateWriter state =
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
-                        peerManager(state, restored, handler -> {
+                        peerManager(
+                                state,
+                                restored,
+                                handler -> {
                                     handlers.add(handler);
                                     return new RecordingTransport();
                                 })) {
@@ -156,7 +166,10 @@ final class PeerManagerTest {
                         StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager peerManager =
-                        peerManager(state, false, handler -> {
+                        peerManager(
+                                state,
+                                false,
+                                handler -> {
                                     handlers.add(handler);
                                     return transport;
                                 })) {
@@ -175,10 +188,28 @@ final class PeerManagerTest {
     }
 
     /** Returns the manager of member 1, which reports to {@link #events} and {@link #shutdown}. */
-    private PeerManager peerManager(StateWriter state, boolean restored, Function<PeerHandler, Transport> opener) {
-        var snapshots = new SnapshotTransfers(1, SnapshotFormat.NATIVE, state::beginInstall, events::add, shutdown::fail, new DiskSpaceMonitor(1, List::of), new NodeMetrics(new MetricRegistry()).snapshots, () -> 0);
+    private PeerManager peerManager(
+            StateWriter state, boolean restored, Function<PeerHandler, Transport> opener) {
+        var snapshots =
+                new SnapshotTransfers(
+                        1,
+                        SnapshotFormat.NATIVE,
+                        state::beginInstall,
+                        events::add,
+                        shutdown::fail,
+                        new DiskSpaceMonitor(1, List::of),
+                        new NodeMetrics(new MetricRegistry()).snapshots,
+                        () -> 0);
         var gate = new ProtocolGate(state, new ProtocolNegotiator(1, 3, 10, state));
-        return new PeerManager(state, events::add, shutdown, gate, identityGate(state, restored), snapshots, new AppendStatistics(() -> 0), opener);
+        return new PeerManager(
+                state,
+                events::add,
+                shutdown,
+                gate,
+                identityGate(state, restored),
+                snapshots,
+                new AppendStatistics(() -> 0),
+                opener);
     }
 
     /** Returns the gate of member 1 on a new data directory. */

@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -38,7 +39,7 @@ class QuotaAndDowngradeTest {
     }
 
     private static TestMember start(long quota, SimulatedLog log, StateStore store) {
-        
+
         var config = TestMember.CONFIG.with(QUOTA_BACKEND_BYTES, quota);
         return new TestMember(config, log, store).awaitReady();
     }
@@ -56,7 +57,12 @@ class QuotaAndDowngradeTest {
     void valueThatAPutKeepsCountsAgainstTheQuota() {
         await(member.put("k", "x".repeat((int) QUOTA * 3 / 5)));
         long revision = member.node.state().revision();
-        var keepValue = new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setIgnoreValue(true).build());
+        var keepValue =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("k"))
+                                .setIgnoreValue(true)
+                                .build());
 
         assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(keepValue)));
         assertEquals(revision, member.node.state().revision());
@@ -82,9 +88,7 @@ class QuotaAndDowngradeTest {
                 EtcdError.NO_SPACE,
                 errorOf(member.put("k", "w")),
                 "writes must be rejected until the alarm is disarmed");
-        await(
-                member.node.propose(
-                        new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
+        await(member.node.propose(new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
         assertNull(member.get("k"));
         await(member.node.propose(new Command.ClearAlarm(localAlarm())));
         assertTrue(member.metricsText().contains(series + "0\n"));

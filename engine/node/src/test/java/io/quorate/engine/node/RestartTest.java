@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.text;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -381,8 +382,12 @@ class RestartTest {
     void oversizedLogIsCompactedEarly() {
         var log = new SimulatedLog();
         // The backup setting is the limit of the log, and is not validated here.
- NodeConfig base = TestMember.configWithSnapshotCount(1_000_000, 1_000_000);
- NodeConfig config = NodeConfig.of(base.settings().with(BACKUP_MAX_LOG_SIZE, "1MiB"), base.peerUrls(), base.initialCluster());
+        NodeConfig base = TestMember.configWithSnapshotCount(1_000_000, 1_000_000);
+        NodeConfig config =
+                NodeConfig.of(
+                        base.settings().with(BACKUP_MAX_LOG_SIZE, "1MiB"),
+                        base.peerUrls(),
+                        base.initialCluster());
         String value = "x".repeat(100_000);
         long maxLogBytes = 0;
         try (var member = new TestMember(config, log, new SimulatedStore()).awaitReady()) {

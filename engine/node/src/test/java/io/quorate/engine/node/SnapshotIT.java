@@ -4,6 +4,7 @@ import static io.quorate.engine.node.TestCluster.until;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.bytes;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -483,12 +484,8 @@ final class SnapshotIT {
             cluster.network.isolate(isolatedFollower.id());
             await(leader.node.propose(new Command.LeaseGrant(77, 2)));
             await(leader.node.propose(new Command.LeaseGrant(78, 1000)));
-            await(
-                    leader.node.propose(
-                            new Command.Put(bytes("short"), bytes("x"), 77)));
-            await(
-                    leader.node.propose(
-                            new Command.Put(bytes("long"), bytes("x"), 78)));
+            await(leader.node.propose(new Command.Put(bytes("short"), bytes("x"), 77)));
+            await(leader.node.propose(new Command.Put(bytes("long"), bytes("x"), 78)));
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key299"));

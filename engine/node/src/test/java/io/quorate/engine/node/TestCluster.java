@@ -9,6 +9,7 @@ import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.common.memory.MemoryBudget;
@@ -403,8 +404,22 @@ public final class TestCluster implements AutoCloseable {
             this.name = name;
             this.log = log;
             this.tick = tick;
-            Configuration settings = Configuration.DEFAULT.with(NAME, name).with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379").with(INITIAL_CLUSTER_TOKEN, "test").with(MemberSettings.SNAPSHOT_COUNT, snapshotCount).with(SNAPSHOT_CATCHUP_ENTRIES, catchUpEntries).with(HEARTBEAT_INTERVAL, tick.toMillis()).with(ELECTION_TIMEOUT, tick.toMillis() * TestMember.CONFIG.electionTicks()).with(STRICT_RECONFIG_CHECK, false).with(FORCE_NEW_CLUSTER, forceNewCluster).with(INITIAL_ELECTION_TICK_ADVANCE, false);
-            NodeConfig config = NodeConfig.of(settings, peerUrls, initialCluster).with(memory.get());
+            Configuration settings =
+                    Configuration.DEFAULT
+                            .with(NAME, name)
+                            .with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379")
+                            .with(INITIAL_CLUSTER_TOKEN, "test")
+                            .with(MemberSettings.SNAPSHOT_COUNT, snapshotCount)
+                            .with(SNAPSHOT_CATCHUP_ENTRIES, catchUpEntries)
+                            .with(HEARTBEAT_INTERVAL, tick.toMillis())
+                            .with(
+                                    ELECTION_TIMEOUT,
+                                    tick.toMillis() * TestMember.CONFIG.electionTicks())
+                            .with(STRICT_RECONFIG_CHECK, false)
+                            .with(FORCE_NEW_CLUSTER, forceNewCluster)
+                            .with(INITIAL_ELECTION_TICK_ADVANCE, false);
+            NodeConfig config =
+                    NodeConfig.of(settings, peerUrls, initialCluster).with(memory.get());
             var environment =
                     new ClusterEnvironment(
                             Optional.of(network.transportFactory()),
@@ -413,7 +428,9 @@ public final class TestCluster implements AutoCloseable {
                                     peerUrls, _ -> new MemoryIdentityStore()));
             node =
                     Node.start(
-                            config, environment, log,
+                            config,
+                            environment,
+                            log,
                             state,
                             metrics,
                             new NodeListener() {

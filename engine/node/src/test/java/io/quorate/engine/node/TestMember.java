@@ -92,12 +92,17 @@ public final class TestMember implements AutoCloseable {
     }
 
     public static NodeConfig configWithSnapshotCount(long snapshotCount, long catchUpEntries) {
-        return CONFIG.with(SNAPSHOT_COUNT, snapshotCount).with(SNAPSHOT_CATCHUP_ENTRIES, catchUpEntries).with(MemoryBudget.ofMaxHeap());
+        return CONFIG.with(SNAPSHOT_COUNT, snapshotCount)
+                .with(SNAPSHOT_CATCHUP_ENTRIES, catchUpEntries)
+                .with(MemoryBudget.ofMaxHeap());
     }
 
     public static NodeConfig memberConfig(
             String name, Map<String, List<String>> initialCluster, String token) {
-        return NodeConfig.of(CONFIG.settings().with(NAME, name).with(INITIAL_CLUSTER_TOKEN, token), initialCluster.getOrDefault(name, List.of()), initialCluster);
+        return NodeConfig.of(
+                CONFIG.settings().with(NAME, name).with(INITIAL_CLUSTER_TOKEN, token),
+                initialCluster.getOrDefault(name, List.of()),
+                initialCluster);
     }
 
     /** Waits until the member is ready to serve clients. */

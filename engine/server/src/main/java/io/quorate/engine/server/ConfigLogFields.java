@@ -22,6 +22,7 @@ import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRI
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
@@ -51,8 +52,26 @@ final class ConfigLogFields {
      * @param isNewDataDir whether the data directory is new
      * @param membership the initial membership of a new data directory
      */
-    static void logStartup(ServerConfig config, boolean isNewDataDir, InitialMembership membership) {
-        Map<String, Object> fields = LogFields.of("etcd-version", ServerVersion.ETCD, "java-version", System.getProperty("java.version"), "java-vm", System.getProperty("java.vm.name"), "os", System.getProperty("os.name"), "arch", System.getProperty("os.arch"), "max-cpu-available", Runtime.getRuntime().availableProcessors(), "max-heap-bytes", Runtime.getRuntime().maxMemory(), "member-initialized", !isNewDataDir);
+    static void logStartup(
+            ServerConfig config, boolean isNewDataDir, InitialMembership membership) {
+        Map<String, Object> fields =
+                LogFields.of(
+                        "etcd-version",
+                        ServerVersion.ETCD,
+                        "java-version",
+                        System.getProperty("java.version"),
+                        "java-vm",
+                        System.getProperty("java.vm.name"),
+                        "os",
+                        System.getProperty("os.name"),
+                        "arch",
+                        System.getProperty("os.arch"),
+                        "max-cpu-available",
+                        Runtime.getRuntime().availableProcessors(),
+                        "max-heap-bytes",
+                        Runtime.getRuntime().maxMemory(),
+                        "member-initialized",
+                        !isNewDataDir);
         put(fields, config, NAME);
         fields.put("data-dir", config.dataDir());
         fields.put("wal-dir", config.get(WAL_DIR).map(Object::toString).orElse(""));
@@ -60,14 +79,22 @@ final class ConfigLogFields {
         put(fields, config, STORAGE_LOG, STORAGE_STATE, STORAGE_DECORATOR, HEARTBEAT_INTERVAL);
         // Raft counts the election timeout in whole heartbeat intervals.
         Duration tick = config.get(HEARTBEAT_INTERVAL);
-        fields.put("election-timeout", tick.multipliedBy(config.get(ELECTION_TIMEOUT).dividedBy(tick)));
+        fields.put(
+                "election-timeout",
+                tick.multipliedBy(config.get(ELECTION_TIMEOUT).dividedBy(tick)));
         put(fields, config, SNAPSHOT_COUNT, SNAPSHOT_CATCHUP_ENTRIES);
         fields.putAll(addressFields(config));
         fields.put("initial-cluster", isNewDataDir ? membership.toString() : "");
         put(fields, config, INITIAL_CLUSTER_STATE);
         fields.put("initial-cluster-token", membership.token());
         fields.put("discovery", config.discovery().plugin());
-        put(fields, config, MAX_REQUEST_BYTES, MAX_TXN_OPS, MAX_CONCURRENT_STREAMS, QUOTA_BACKEND_BYTES);
+        put(
+                fields,
+                config,
+                MAX_REQUEST_BYTES,
+                MAX_TXN_OPS,
+                MAX_CONCURRENT_STREAMS,
+                QUOTA_BACKEND_BYTES);
         fields.put("auto-compaction", config.get(AUTO_COMPACTION_RETENTION).toString());
         fields.put("corrupt-check", CorruptCheck.of(config.settings()).toString());
         put(fields, config, PRE_VOTE);
@@ -75,7 +102,8 @@ final class ConfigLogFields {
     }
 
     /** Adds the values of settings under their names. */
-    private static void put(Map<String, Object> fields, ServerConfig config, Setting<?>... settings) {
+    private static void put(
+            Map<String, Object> fields, ServerConfig config, Setting<?>... settings) {
         for (Setting<?> setting : settings) fields.put(setting.name(), config.get(setting));
     }
 
@@ -100,7 +128,14 @@ final class ConfigLogFields {
     /** Returns the listen and advertised URLs. */
     static Map<String, Object> addressFields(ServerConfig config) {
         Map<String, Object> fields = new LinkedHashMap<>();
-        for (var urls : List.of(INITIAL_ADVERTISE_PEER_URLS, LISTEN_PEER_URLS, ADVERTISE_CLIENT_URLS, LISTEN_CLIENT_URLS, LISTEN_CLIENT_HTTP_URLS, LISTEN_METRICS_URLS)) {
+        for (var urls :
+                List.of(
+                        INITIAL_ADVERTISE_PEER_URLS,
+                        LISTEN_PEER_URLS,
+                        ADVERTISE_CLIENT_URLS,
+                        LISTEN_CLIENT_URLS,
+                        LISTEN_CLIENT_HTTP_URLS,
+                        LISTEN_METRICS_URLS)) {
             fields.put(urls.name(), MemberUrl.toStrings(config.get(urls)));
         }
         return fields;

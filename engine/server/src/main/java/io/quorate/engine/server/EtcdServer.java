@@ -36,16 +36,18 @@ public final class EtcdServer implements AutoCloseable {
     private final ClientListeners clientListeners;
 
     /** Takes ownership of a member's running parts. */
-    EtcdServer(ServerConfig config, ServerLifecycle lifecycle, CloseStack resources, Node node, ClientListeners clientListeners) {
+    EtcdServer(
+            ServerConfig config,
+            ServerLifecycle lifecycle,
+            CloseStack resources,
+            Node node,
+            ClientListeners clientListeners) {
         this.config = config;
         this.lifecycle = lifecycle;
         this.resources = resources;
         this.node = node;
         this.clientListeners = clientListeners;
     }
-
-
-
 
     /**
      * Starts loading the web server's classes on a background thread. Optional; it shortens the
@@ -73,13 +75,11 @@ public final class EtcdServer implements AutoCloseable {
             server.node.ready().whenComplete(server::onNodeReady);
             // Registered last, because the node can learn of its removal before the listeners are
             // bound.
-            server.lifecycle.whenRemoved(() -> Thread.ofPlatform().name("stop-removed-member").start(server::close));
+            server.lifecycle.whenRemoved(
+                    () -> Thread.ofPlatform().name("stop-removed-member").start(server::close));
             return server;
         }
     }
-
-
-
 
     /**
      * Returns a future that completes when client requests are served, or exceptionally if the
@@ -125,7 +125,6 @@ public final class EtcdServer implements AutoCloseable {
             lifecycle.markClosed();
         }
     }
-
 
     /** Called once on a node thread, which must not be blocked. */
     private void onNodeReady(Void unused, @Nullable Throwable failure) {

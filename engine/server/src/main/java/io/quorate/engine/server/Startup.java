@@ -18,6 +18,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 import static io.quorate.engine.server.StartException.runWrappingConfigErrors;
 import static io.quorate.engine.server.StartException.wrapConfigErrors;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.CloseStack;
@@ -87,7 +88,10 @@ import java.util.function.Supplier;
 final class Startup {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** A checkpoint is deferred until its entries have this size, because a small flush costs as much. */
+    /**
+     * A checkpoint is deferred until its entries have this size, because a small flush costs as
+     * much.
+     */
     private static final long CHECKPOINT_BYTES = 32L << 20;
 
     private final ServerLifecycle lifecycle = new ServerLifecycle();
@@ -128,24 +132,32 @@ final class Startup {
 
     private EtcdServer runSteps() {
         // 1. Find the cluster.
-        InitialMembership membership = MembershipDiscovery.discover(config, plugins, directory.isNew());
+        InitialMembership membership =
+                MembershipDiscovery.discover(config, plugins, directory.isNew());
         ConfigLogFields.logStartup(config, directory.isNew(), membership);
         ConfigLogFields.logMemoryBudget(config, memory);
-        Cluster cluster = directory.isNew() ? probeCluster(membership, Optional.empty()) : new Cluster(membership, Optional.empty());
+        Cluster cluster =
+                directory.isNew()
+                        ? probeCluster(membership, Optional.empty())
+                        : new Cluster(membership, Optional.empty());
 
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
-        RequestPolicies policies = wrapConfigErrors(() -> RequestPoliciesFactory.open(config, plugins, memory, metrics));
+        RequestPolicies policies =
+                wrapConfigErrors(
+                        () -> RequestPoliciesFactory.open(config, plugins, memory, metrics));
         policies.audit().ifPresent(resources::add);
         var authentication = open(() -> AuthenticationPluginsFactory.open(config, plugins, memory));
         var admission = open(() -> AdmissionChainFactory.open(config, plugins, metrics));
         var backup = open(() -> ContinuousBackupFactory.open(config, plugins, memory, metrics));
-        var tracer = open(() -> config.tracing().flatMap(tracing -> TracerFactory.open(tracing, memory, metrics)));
+        var tracer =
+                open(() ->
+                        config.tracing()
+                                .flatMap(tracing -> TracerFactory.open(tracing, memory, metrics)));
         var extensionListeners = resources.add(new ExtensionListeners(config, plugins));
         runWrappingConfigErrors(extensionListeners::openPlugins);
         var peerHttp = resources.add(new PeerHttpServer(memory));
         var network = new PeerNetwork(config, memory, plugins, directory, tls, metrics, peerHttp);
-        
 
         resources.defer(() -> logPeerAddresses("stopped serving peer traffic", network));
 
@@ -169,9 +181,27 @@ final class Startup {
         policies.audit().ifPresent(resources::add);
 
         // 5. Serve peers and clients.
-        var routes = new HttpRoutes(node, metrics, config.get(CORS), config.get(HOST_WHITELIST), config.launch().commandLine(), config.storage().backendName(), tracer);
-        var services = new ClientServices(config, node, routes, extensions, metrics, policies, tracer);
-        var listeners = resources.add(new ClientListeners(config, tls, services, extensionListeners, metrics, lifecycle, memory));
+        var routes =
+                new HttpRoutes(
+                        node,
+                        metrics,
+                        config.get(CORS),
+                        config.get(HOST_WHITELIST),
+                        config.launch().commandLine(),
+                        config.storage().backendName(),
+                        tracer);
+        var services =
+                new ClientServices(config, node, routes, extensions, metrics, policies, tracer);
+        var listeners =
+                resources.add(
+                        new ClientListeners(
+                                config,
+                                tls,
+                                services,
+                                extensionListeners,
+                                metrics,
+                                lifecycle,
+                                memory));
         // Only plugins that have accepted their settings are remembered.
         if (isDurable()) MemberDescriptor.of(config).update(MemberLayout.of(config));
         peerHttp.start(routes);
@@ -186,35 +216,56 @@ final class Startup {
         LOG.log(
                 INFO,
                 "configuring peer listeners",
-                LogFields.of("listen-peer-urls", MemberUrl.toStrings(config.get(LISTEN_PEER_URLS))));
+                LogFields.of(
+                        "listen-peer-urls", MemberUrl.toStrings(config.get(LISTEN_PEER_URLS))));
         HttpListener.checkBindable(config.get(LISTEN_PEER_URLS), reusePort);
         LOG.log(
                 INFO,
                 "configuring client listeners",
-                LogFields.of("listen-client-urls", MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS))));
+                LogFields.of(
+                        "listen-client-urls", MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS))));
         HttpListener.checkBindable(config.allClientListenUrls(), reusePort);
         HttpListener.checkBindable(config.get(LISTEN_METRICS_URLS), reusePort);
         HttpListener.checkBindable(config.get(LISTEN_EXTENSION_URLS), reusePort);
     }
 
-
     private PluginRegistry loadPlugins() {
         PluginRegistry registry = PluginRegistry.load(config.get(PLUGINS_DIR));
         registry.requireInstalled(config.get(PLUGINS));
         for (StoragePlugin plugin : registry.storagePlugins()) {
-            LOG.log(INFO, "found storage plugin", LogFields.of("name", plugin.name(), "parts", plugin.partNames(), "version", plugin.version(), "location", plugin.location()));
+            LOG.log(
+                    INFO,
+                    "found storage plugin",
+                    LogFields.of(
+                            "name",
+                            plugin.name(),
+                            "parts",
+                            plugin.partNames(),
+                            "version",
+                            plugin.version(),
+                            "location",
+                            plugin.location()));
         }
         DecoratorCheck.requireUsable(config, registry);
         return registry;
     }
 
-    private Cluster probeCluster(InitialMembership membership, Optional<LogIdentity> storedIdentity) {
-        return new Cluster(membership, ClusterJoiner.findRunningCluster(config, membership, tls, storedIdentity));
+    private Cluster probeCluster(
+            InitialMembership membership, Optional<LogIdentity> storedIdentity) {
+        return new Cluster(
+                membership,
+                ClusterJoiner.findRunningCluster(config, membership, tls, storedIdentity));
     }
 
     private void registerFeatureGauges() {
         for (FeatureGate gate : FeatureGate.values()) {
-            metrics.gauge("etcd_server_feature_enabled", "Whether or not a feature is enabled. 1 is enabled, 0 is not.", "name", gate.toString(), "stage", gate.stage().name())
+            metrics.gauge(
+                            "etcd_server_feature_enabled",
+                            "Whether or not a feature is enabled. 1 is enabled, 0 is not.",
+                            "name",
+                            gate.toString(),
+                            "stage",
+                            gate.stage().name())
                     .set(config.get(FEATURE_GATES).contains(gate) ? 1 : 0);
         }
     }
@@ -232,7 +283,14 @@ final class Startup {
     }
 
     private Stores openStores() {
-        Stores stores = Stores.open(config.storage(), directory, plugins, memory, new StorageMetrics(metrics)::observe, lifecycle::storageFailed);
+        Stores stores =
+                Stores.open(
+                        config.storage(),
+                        directory,
+                        plugins,
+                        memory,
+                        new StorageMetrics(metrics)::observe,
+                        lifecycle::storageFailed);
         resources.defer(stores::closeAll);
         DiskMetrics.register(metrics, config.storage(), directory, stores.log());
         return stores;
@@ -247,11 +305,26 @@ final class Startup {
             if (isDurable()) DataDirectory.guardAgainstEtcd(MemberLayout.of(config));
             // Repeat discovery if an earlier first start was interrupted after writing only the
             // member's identity to the log. That is not known until the stores are open.
-            Cluster cluster = !directory.isNew() && stores.isUninitialized()
-                    ? probeCluster(MembershipDiscovery.discover(config, plugins, true), Optional.ofNullable(stores.log().identity()))
-                    : found;
-            var environment = new ClusterEnvironment(Optional.of(network), cluster.existing, isDurable() ? new IdentityFile(config.memberDir()) : IdentityStore.NONE);
-            return Node.start(nodeConfig(cluster.membership), environment, stores.log(), stores.state(), metrics, lifecycle);
+            Cluster cluster =
+                    !directory.isNew() && stores.isUninitialized()
+                            ? probeCluster(
+                                    MembershipDiscovery.discover(config, plugins, true),
+                                    Optional.ofNullable(stores.log().identity()))
+                            : found;
+            var environment =
+                    new ClusterEnvironment(
+                            Optional.of(network),
+                            cluster.existing,
+                            isDurable()
+                                    ? new IdentityFile(config.memberDir())
+                                    : IdentityStore.NONE);
+            return Node.start(
+                    nodeConfig(cluster.membership),
+                    environment,
+                    stores.log(),
+                    stores.state(),
+                    metrics,
+                    lifecycle);
         } catch (TransportException e) {
             throw new StartException(e.getMessage(), e);
         } catch (IllegalArgumentException e) {
@@ -260,30 +333,39 @@ final class Startup {
     }
 
     private NodeConfig nodeConfig(InitialMembership membership) {
-        StorageProvider log = plugins.findStoragePlugin(config.get(STORAGE_LOG), Part.LOG).provider();
-        StorageProvider state = plugins.findStoragePlugin(config.get(STORAGE_STATE), Part.STATE).provider();
+        StorageProvider log =
+                plugins.findStoragePlugin(config.get(STORAGE_LOG), Part.LOG).provider();
+        StorageProvider state =
+                plugins.findStoragePlugin(config.get(STORAGE_STATE), Part.STATE).provider();
         return new NodeConfig(
                 config.settings(),
                 // Peers know an initial member by its discovered URLs, which may be spelled
                 // differently.
-                config.joinsExistingCluster() ? MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)) : membership.localPeerUrls(),
+                config.joinsExistingCluster()
+                        ? MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS))
+                        : membership.localPeerUrls(),
                 membership.peerUrlsByName(),
                 membership.token(),
                 CHECKPOINT_BYTES,
-                // The default also applies without a backup. A log that is not durable is held in memory.
-                log.capabilities().durable() ? config.get(BACKUP_MAX_LOG_SIZE) : Stores.memoryBudgetBytes(memory, Part.LOG),
+                // The default also applies without a backup. A log that is not durable is held in
+                // memory.
+                log.capabilities().durable()
+                        ? config.get(BACKUP_MAX_LOG_SIZE)
+                        : Stores.memoryBudgetBytes(memory, Part.LOG),
                 memory,
                 state.capabilities().stateInHeap());
     }
 
     private void logServing(Node node, PeerNetwork network) {
         logPeerAddresses("serving peer traffic", network);
-        Map<String, Object> fields = LogFields.of("local-member-id", Long.toHexString(node.memberId()));
+        Map<String, Object> fields =
+                LogFields.of("local-member-id", Long.toHexString(node.memberId()));
         fields.putAll(ConfigLogFields.addressFields(config));
         LOG.log(INFO, "now serving peer/client/metrics", fields);
     }
 
     private static void logPeerAddresses(String message, PeerNetwork network) {
-        for (String address : network.addresses()) LOG.log(INFO, message, LogFields.of("address", address));
+        for (String address : network.addresses())
+            LOG.log(INFO, message, LogFields.of("address", address));
     }
 }

@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PolicySettings.AUDIT_LOG;
 import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
 import static io.quorate.engine.node.settings.PolicySettings.AUDIT_SETTING;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -33,7 +34,14 @@ class AuditTest {
     @TempDir Path directory;
 
     private ServerConfig config(Path file, Map<String, String> settings) {
-return TestConfigs.withOptions(TestConfigs.singleMember(directory.resolve("data"), "file"), AUDIT_SETTING, "acme", settings).with(PLUGINS_DIR, directory.resolve("plugins")).with(AUDIT_LOG, file).with(AUDIT_PLUGIN, "acme");
+        return TestConfigs.withOptions(
+                        TestConfigs.singleMember(directory.resolve("data"), "file"),
+                        AUDIT_SETTING,
+                        "acme",
+                        settings)
+                .with(PLUGINS_DIR, directory.resolve("plugins"))
+                .with(AUDIT_LOG, file)
+                .with(AUDIT_PLUGIN, "acme");
     }
 
     @Test

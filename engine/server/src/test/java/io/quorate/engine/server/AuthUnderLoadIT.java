@@ -10,6 +10,7 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -91,8 +92,6 @@ class AuthUnderLoadIT {
     private static final int WRITES_BETWEEN_RESTARTS = 2000;
 
     /** Checkpoints so often that a restarted member needs a snapshot from the leader. */
-    
-
     private static final Map<String, String> STORAGE_PLUGIN_BY_MEMBER =
             new TreeMap<>(Map.of("a", "file", "b", "xodus", "c", "file"));
 
@@ -206,7 +205,18 @@ class AuthUnderLoadIT {
         servers.put(
                 name,
                 EtcdServer.start(
-                        TestConfigs.singleMember(directory.resolve(name), STORAGE_PLUGIN_BY_MEMBER.get(name)).with(NAME, name).with(LISTEN_PEER_URLS, peerUrls).with(INITIAL_ADVERTISE_PEER_URLS, peerUrls).with(LISTEN_CLIENT_URLS, clientUrls).with(ADVERTISE_CLIENT_URLS, clientUrls).with(INITIAL_CLUSTER, String.join(",", pairs)).with(SNAPSHOT_COUNT, 300).with(SNAPSHOT_CATCHUP_ENTRIES, 50).with(FEATURE_GATES, "LeaseCheckpoint=true").with(BCRYPT_COST, 4)));
+                        TestConfigs.singleMember(
+                                        directory.resolve(name), STORAGE_PLUGIN_BY_MEMBER.get(name))
+                                .with(NAME, name)
+                                .with(LISTEN_PEER_URLS, peerUrls)
+                                .with(INITIAL_ADVERTISE_PEER_URLS, peerUrls)
+                                .with(LISTEN_CLIENT_URLS, clientUrls)
+                                .with(ADVERTISE_CLIENT_URLS, clientUrls)
+                                .with(INITIAL_CLUSTER, String.join(",", pairs))
+                                .with(SNAPSHOT_COUNT, 300)
+                                .with(SNAPSHOT_CATCHUP_ENTRIES, 50)
+                                .with(FEATURE_GATES, "LeaseCheckpoint=true")
+                                .with(BCRYPT_COST, 4)));
     }
 
     private void restart(String name) throws Exception {

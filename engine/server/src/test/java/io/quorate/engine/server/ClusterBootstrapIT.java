@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.FeatureSettings.FORCE_NEW_CLUSTER;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -119,19 +120,14 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         servers.forEach(server -> server.node().skipLeadershipTransfer());
         servers.forEach(EtcdServer::close);
         List<EtcdServer> emptyServers =
-                List.of(
-                        start(config("a", "empty-a", false)),
-                        start(config("b", "empty-b", false)));
+                List.of(start(config("a", "empty-a", false)), start(config("b", "empty-b", false)));
         for (EtcdServer server : emptyServers) server.ready().get(60, TimeUnit.SECONDS);
         put(emptyServers.get(0), "key", "other");
         assertEquals("other", get(emptyServers.get(1), "key"));
 
         // The initial corruption check must not take the other cluster's hashes for the right ones.
         var check = new CorruptCheck(true, Duration.ZERO, Duration.ZERO);
-        EtcdServer intact =
-                start(
-                        CorruptMemberIT.withCorruptCheck(
-                                config("c", "c", false), check));
+        EtcdServer intact = start(CorruptMemberIT.withCorruptCheck(config("c", "c", false), check));
         String message = "";
         for (EtcdServer server : emptyServers) {
             message =
@@ -146,7 +142,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         intact.close();
 
         assertTrue(message.contains("--force-new-cluster"), message);
-        
+
         EtcdServer survivor = start(config("c", "c", false).with(FORCE_NEW_CLUSTER, true));
         survivor.ready().get(60, TimeUnit.SECONDS);
         peerUrlsByName.remove("a");
@@ -207,8 +203,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                                 .map(io.quorate.engine.state.model.Member::id)
                                 .toList());
         for (String name : List.of("a", "b", "c")) {
-            writeIdentityOnly(
-                    config(name, name, false), clusterId, urls.get(name));
+            writeIdentityOnly(config(name, name, false), clusterId, urls.get(name));
         }
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
@@ -309,10 +304,9 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         logger.addHandler(handler);
         try {
             ServerConfig defaults = config("c", "other", false);
-            
+
             EtcdServer otherClusterMember =
-                    start(
-                            defaults.with(INITIAL_CLUSTER_TOKEN, "another-token"));
+                    start(defaults.with(INITIAL_CLUSTER_TOKEN, "another-token"));
             await(() ->
                     messages.contains("request cluster ID mismatch")
                             && messages.contains(

@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -348,7 +349,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 Status.Code.FAILED_PRECONDITION,
                 () -> addLearner(first, "http://127.0.0.1:2"));
         first.close();
-        
+
         EtcdServer restartedMember = start(config("a", "a", false).with(MAX_LEARNERS, 2));
         restartedMember.ready().get(60, TimeUnit.SECONDS);
         retryChange(() -> addLearner(restartedMember, "http://127.0.0.1:2"));

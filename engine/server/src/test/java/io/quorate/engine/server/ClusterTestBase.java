@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -47,7 +48,6 @@ import java.util.function.Supplier;
 /** Base class for tests of in-process members that communicate over real sockets. */
 @Timeout(180)
 public abstract class ClusterTestBase {
-    
 
     static final String LEARNER_NOT_READY_ERROR =
             "etcdserver: can only promote a learner member which is in sync with leader";
@@ -172,11 +172,13 @@ public abstract class ClusterTestBase {
         return url;
     }
 
-    public ServerConfig config(
-            String name, String dataDirName, boolean joinExisting) {
-return TestConfigs.member(name, directory.resolve(dataDirName), peerUrlsByName).with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new").with(HEARTBEAT_INTERVAL, 50).with(FEATURE_GATES, "LeaseCheckpoint=true").with(TRANSPORT, transport);
+    public ServerConfig config(String name, String dataDirName, boolean joinExisting) {
+        return TestConfigs.member(name, directory.resolve(dataDirName), peerUrlsByName)
+                .with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new")
+                .with(HEARTBEAT_INTERVAL, 50)
+                .with(FEATURE_GATES, "LeaseCheckpoint=true")
+                .with(TRANSPORT, transport);
     }
-
 
     public ManagedChannel channel(EtcdServer server) {
         MemberUrl url = server.clientUrls().getFirst();

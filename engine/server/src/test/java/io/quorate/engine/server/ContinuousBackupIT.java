@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,8 +37,6 @@ import java.util.concurrent.TimeUnit;
 @Tag("ci")
 class ContinuousBackupIT extends ClusterTestBase {
     /** Compacts the log after every 20 entries, and keeps none for followers. */
-    
-
     @Test
     void logIsRetainedThroughAnOutageAndARestartAndTheTailIsUploadedOnStop() throws Exception {
         reservePeerUrl("a");
@@ -76,11 +75,14 @@ class ContinuousBackupIT extends ClusterTestBase {
 
     private EtcdServer startWithBackup(Path backups) throws Exception {
         ServerConfig base = config("a", "a", false);
-        
-        
+
         EtcdServer server =
                 start(
-                        base.with(SNAPSHOT_COUNT, 1).with(SNAPSHOT_CATCHUP_ENTRIES, 0).with(ELECTION_TIMEOUT, 500).with(BACKUP_URL, "file://" + backups).with(BACKUP_SETTING, "file.min-free-bytes=0"));
+                        base.with(SNAPSHOT_COUNT, 1)
+                                .with(SNAPSHOT_CATCHUP_ENTRIES, 0)
+                                .with(ELECTION_TIMEOUT, 500)
+                                .with(BACKUP_URL, "file://" + backups)
+                                .with(BACKUP_SETTING, "file.min-free-bytes=0"));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.FeatureSettings.CORRUPT_CHECK_TIME;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -71,10 +72,7 @@ final class CorruptMemberIT extends ClusterTestBase {
         List<EtcdServer> servers = new ArrayList<>();
         CorruptCheck frequentCheck = new CorruptCheck(false, Duration.ofMillis(200), Duration.ZERO);
         for (String name : List.of("a", "b", "c")) {
-            servers.add(
-                    start(
-                            withCorruptCheck(
-                                    config(name, name, false), frequentCheck)));
+            servers.add(start(withCorruptCheck(config(name, name, false), frequentCheck)));
         }
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
         put(servers.get(0), "key", "value");
@@ -108,6 +106,7 @@ final class CorruptMemberIT extends ClusterTestBase {
     }
 
     static ServerConfig withCorruptCheck(ServerConfig config, CorruptCheck check) {
-return config.with(FEATURE_GATES, "InitialCorruptCheck=" + check.initial()).with(CORRUPT_CHECK_TIME, GoDurations.format(check.period()));
+        return config.with(FEATURE_GATES, "InitialCorruptCheck=" + check.initial())
+                .with(CORRUPT_CHECK_TIME, GoDurations.format(check.period()));
     }
 }

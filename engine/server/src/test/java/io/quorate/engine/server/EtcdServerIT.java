@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -232,11 +233,9 @@ class EtcdServerIT {
     }
 
     private ServerConfig config(String storagePlugin, List<MemberUrl> clientUrls) {
-        return TestConfigs.singleMember(directory.resolve("data"), storagePlugin).with(LISTEN_CLIENT_URLS, clientUrls);
+        return TestConfigs.singleMember(directory.resolve("data"), storagePlugin)
+                .with(LISTEN_CLIENT_URLS, clientUrls);
     }
-
-
-
 
     private static String startError(ServerConfig config) {
         return assertThrows(ConfigException.class, () -> EtcdServer.start(config)).getMessage();

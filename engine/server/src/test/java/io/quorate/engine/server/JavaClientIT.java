@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -44,7 +45,8 @@ final class JavaClientIT {
     private EtcdServer start(List<MemberUrl> clientUrls) throws Exception {
         EtcdServer server =
                 EtcdServer.start(
-                        TestConfigs.singleMember(directory.resolve("data"), "file").with(LISTEN_CLIENT_URLS, clientUrls));
+                        TestConfigs.singleMember(directory.resolve("data"), "file")
+                                .with(LISTEN_CLIENT_URLS, clientUrls));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

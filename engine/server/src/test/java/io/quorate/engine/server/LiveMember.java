@@ -48,7 +48,10 @@ public final class LiveMember implements AutoCloseable {
         ServerConfig defaults = TestConfigs.singleMember(dataDir, storage.state());
         server =
                 EtcdServer.start(
-                        TestConfigs.withStorage(defaults, storage).with(WAL_DIR, layout.configuredWalDir().map(Path::toString).orElse("")));
+                        TestConfigs.withStorage(defaults, storage)
+                                .with(
+                                        WAL_DIR,
+                                        layout.configuredWalDir().map(Path::toString).orElse("")));
         server.ready().get(60, TimeUnit.SECONDS);
         channel =
                 NettyChannelBuilder.forTarget(server.clientUrls().getFirst().hostPort())

@@ -1,6 +1,7 @@
 package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -34,8 +35,7 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
     void metricsAndHealthAreServedWhileRequestsWait() throws Exception {
         for (String name : List.of("a", "b", "c")) reservePeerUrl(name);
         MemberUrl metricsUrl = MemberUrl.parse("http://127.0.0.1:" + FreePorts.next());
-        EtcdServer first =
-                start(config("a", "a", false).with(LISTEN_METRICS_URLS, metricsUrl));
+        EtcdServer first = start(config("a", "a", false).with(LISTEN_METRICS_URLS, metricsUrl));
         Future<PutResponse> pendingPut = startPut(first);
 
         assertTrue(httpGet(metricsUrl, "/metrics").contains("etcd_server_has_leader 0"));
@@ -65,5 +65,4 @@ final class MemberWithoutQuorumIT extends ClusterTestBase {
         return ((HttpURLConnection) URI.create(url.text() + path).toURL().openConnection())
                 .getResponseCode();
     }
-
 }

@@ -35,26 +35,53 @@ public final class TestConfigs {
 
     /** Returns the only member, "a", of a cluster. It listens on ephemeral ports. */
     public static ServerConfig singleMember(Path dataDir, String storagePlugin) {
-        return ServerConfig.DEFAULT.with(NAME, "a").with(DATA_DIR, dataDir).with(LISTEN_PEER_URLS, ANY_PORT).with(LISTEN_CLIENT_URLS, ANY_PORT).with(INITIAL_ADVERTISE_PEER_URLS, ADVERTISED_URL).with(ADVERTISE_CLIENT_URLS, ADVERTISED_URL).with(INITIAL_CLUSTER_TOKEN, "t").with(STORAGE_LOG, storagePlugin).with(STORAGE_STATE, storagePlugin);
+        return ServerConfig.DEFAULT
+                .with(NAME, "a")
+                .with(DATA_DIR, dataDir)
+                .with(LISTEN_PEER_URLS, ANY_PORT)
+                .with(LISTEN_CLIENT_URLS, ANY_PORT)
+                .with(INITIAL_ADVERTISE_PEER_URLS, ADVERTISED_URL)
+                .with(ADVERTISE_CLIENT_URLS, ADVERTISED_URL)
+                .with(INITIAL_CLUSTER_TOKEN, "t")
+                .with(STORAGE_LOG, storagePlugin)
+                .with(STORAGE_STATE, storagePlugin);
     }
 
     /** Returns one of several initial members, on the file backend. */
-    public static ServerConfig member(String name, Path dataDir, Map<String, MemberUrl> peerUrlsByName) {
-        return singleMember(dataDir, "file").with(NAME, name).with(LISTEN_PEER_URLS, peerUrlsByName.get(name)).with(INITIAL_ADVERTISE_PEER_URLS, peerUrlsByName.get(name)).with(ADVERTISE_CLIENT_URLS, ANY_PORT).with(INITIAL_CLUSTER, List.copyOf(peerUrlsByName.entrySet()));
+    public static ServerConfig member(
+            String name, Path dataDir, Map<String, MemberUrl> peerUrlsByName) {
+        return singleMember(dataDir, "file")
+                .with(NAME, name)
+                .with(LISTEN_PEER_URLS, peerUrlsByName.get(name))
+                .with(INITIAL_ADVERTISE_PEER_URLS, peerUrlsByName.get(name))
+                .with(ADVERTISE_CLIENT_URLS, ANY_PORT)
+                .with(INITIAL_CLUSTER, List.copyOf(peerUrlsByName.entrySet()));
     }
 
     public static ServerConfig withStorage(ServerConfig config, ServerConfig.Storage storage) {
-        for (var plugin : storage.settings().entrySet()) config = withOptions(config, STORAGE_SETTING, plugin.getKey(), plugin.getValue());
-        return config.with(STORAGE_LOG, storage.log()).with(STORAGE_STATE, storage.state()).with(STORAGE_DECORATOR, storage.decorator()).with(PLUGINS_DIR, storage.plugins().map(Path::toString).orElse("")).with(PLUGINS, storage.required());
+        for (var plugin : storage.settings().entrySet())
+            config = withOptions(config, STORAGE_SETTING, plugin.getKey(), plugin.getValue());
+        return config.with(STORAGE_LOG, storage.log())
+                .with(STORAGE_STATE, storage.state())
+                .with(STORAGE_DECORATOR, storage.decorator())
+                .with(PLUGINS_DIR, storage.plugins().map(Path::toString).orElse(""))
+                .with(PLUGINS, storage.required());
     }
 
     /** Selects a discovery plugin in place of the static member list. */
-    public static ServerConfig withDiscovery(ServerConfig config, String plugin, Map<String, String> options) {
-        return withOptions(config, DISCOVERY_SETTING, plugin, options).with(INITIAL_CLUSTER, "").with(DISCOVERY_PLUGIN, plugin);
+    public static ServerConfig withDiscovery(
+            ServerConfig config, String plugin, Map<String, String> options) {
+        return withOptions(config, DISCOVERY_SETTING, plugin, options)
+                .with(INITIAL_CLUSTER, "")
+                .with(DISCOVERY_PLUGIN, plugin);
     }
 
     /** Adds the settings of a plugin. */
-    public static ServerConfig withOptions(ServerConfig config, Setting<PluginOptions> setting, String plugin, Map<String, String> options) {
+    public static ServerConfig withOptions(
+            ServerConfig config,
+            Setting<PluginOptions> setting,
+            String plugin,
+            Map<String, String> options) {
         for (var option : options.entrySet()) config = config.with(setting, plugin + "." + option);
         return config;
     }

@@ -53,8 +53,6 @@ public final class ConfigFile {
      */
     private static final Map<String, Setting<?>> FLAG_BY_NESTED_KEY = buildFlagByNestedKey();
 
-    
-
     private static final int MAX_DEPTH = 100;
 
     private final Path path;
@@ -253,7 +251,9 @@ public final class ConfigFile {
 
     private String readInteger(Setting<?> flag, String key, Node value) {
         String expectedType =
-                flag.type() == SettingType.DURATION ? "an integer number of nanoseconds" : "an integer";
+                flag.type() == SettingType.DURATION
+                        ? "an integer number of nanoseconds"
+                        : "an integer";
         if (!(value instanceof ScalarNode scalar) || !YamlScalar.of(scalar).isInteger()) {
             throw typeMismatch(key, value, expectedType);
         }
@@ -394,7 +394,7 @@ public final class ConfigFile {
         flagsByKey.put(
                 "peer-transport-security.skip-client-san-verification",
                 "peer-skip-client-san-verification");
-        
+
         flagsByKey.put("socket-options.reuse-port", "socket-reuse-port");
         flagsByKey.put("socket-options.reuse-address", "socket-reuse-address");
         String discovery = "discovery-config.";

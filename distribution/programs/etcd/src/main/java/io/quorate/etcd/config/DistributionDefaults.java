@@ -42,7 +42,6 @@ import java.util.Set;
 public final class DistributionDefaults {
     private static final Set<String> FLAGS_THAT_CANNOT_HAVE_DEFAULT =
             Set.of("config-file", "version");
-    
 
     private DistributionDefaults() {}
 
@@ -76,14 +75,16 @@ public final class DistributionDefaults {
      * Applies and logs the defaults that are not overridden by a flag, an environment variable or
      * the configuration file.
      */
-    public static Configuration apply(DistributionConfig distribution, Configuration values, Log log) {
+    public static Configuration apply(
+            DistributionConfig distribution, Configuration values, Log log) {
         if (distribution.defaults().isEmpty()) return values;
         Set<Setting<?>> overriddenFlags = new HashSet<>(values.explicitSettings());
         overriddenFlags.addAll(values.defaultOverrides().keySet());
         overriddenFlags.addAll(DiscoverySelection.conflictingFlags(values));
         if (!hasServicePlugin(distribution, values)) overriddenFlags.add(LISTEN_EXTENSION_URLS);
         for (Default entry : distribution.defaults()) {
-            if (!isPluginSetting(entry) && !overriddenFlags.contains(SettingCatalog.get(entry.flag()))) {
+            if (!isPluginSetting(entry)
+                    && !overriddenFlags.contains(SettingCatalog.get(entry.flag()))) {
                 values = applyDefault(entry, values, log);
             }
         }
@@ -91,10 +92,10 @@ public final class DistributionDefaults {
         for (Default entry : distribution.defaults()) {
             if (isPluginSetting(entry) && isApplicable(entry, values)) {
                 values = applyDefault(entry, values, log);
-}
-}
-return values;
-}
+            }
+        }
+        return values;
+    }
 
     private static boolean hasServicePlugin(DistributionConfig distribution, Configuration values) {
         return values.isSet(SERVICE_PLUGIN)
@@ -135,7 +136,7 @@ return values;
 
     private static Configuration applyDefault(Default entry, Configuration values, Log log) {
         Setting<?> flag = SettingCatalog.get(entry.flag());
-        
+
         log.info(
                 "using distribution default",
                 "flag-name",

@@ -26,7 +26,8 @@ public final class EnvironmentVariables {
      * @throws ConfigException if a value is invalid for its flag
      * @throws ShadowedVariableException if both a variable and its flag are set
      */
-    public static Configuration apply(Map<String, String> environment, Configuration values, Log log) {
+    public static Configuration apply(
+            Map<String, String> environment, Configuration values, Log log) {
         String version = environment.getOrDefault(VERSION_VARIABLE, "");
         if (!version.isEmpty()) {
             log.warn(
@@ -49,9 +50,15 @@ public final class EnvironmentVariables {
             String redacted = variable.getKey().redact(variable.getValue());
             try {
                 values = values.with(variable.getKey(), variable.getValue());
-                log.info("recognized and used environment variable", "variable-name", name, "variable-value", redacted);
+                log.info(
+                        "recognized and used environment variable",
+                        "variable-name",
+                        name,
+                        "variable-value",
+                        redacted);
             } catch (InvalidValueException e) {
-                errors.add("invalid value \"" + redacted + "\" for " + name + ": " + e.getMessage());
+                errors.add(
+                        "invalid value \"" + redacted + "\" for " + name + ": " + e.getMessage());
             }
         }
         variables

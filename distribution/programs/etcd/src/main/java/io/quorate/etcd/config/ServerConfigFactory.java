@@ -118,16 +118,26 @@ public final class ServerConfigFactory {
         return new ServerConfigFactory(values, fromFile, log).build(home, commandLine);
     }
 
-
     private ServerConfig build(Optional<Path> home, List<String> commandLine) {
         configureLogging();
-        values = LegacySettings.translateExperimental(values, flag -> log.warn("flag is deprecated", "flag-name", flag.name(), "hint", flag.help()));
+        values =
+                LegacySettings.translateExperimental(
+                        values,
+                        flag ->
+                                log.warn(
+                                        "flag is deprecated",
+                                        "flag-name",
+                                        flag.name(),
+                                        "hint",
+                                        flag.help()));
         checkAddresses();
         DiscoverySelection.validateFlags(values);
         values.validate(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT, SNAPSHOT_COUNT);
         // A configuration file may set only the listen URLs.
         if (!fromFile && values.isSet(LISTEN_CLIENT_URLS) && !values.isSet(ADVERTISE_CLIENT_URLS)) {
-            throw new ConfigException("--advertise-client-urls is required when --listen-client-urls is set" + " explicitly");
+            throw new ConfigException(
+                    "--advertise-client-urls is required when --listen-client-urls is set"
+                            + " explicitly");
         }
         values.validate(AUTO_COMPACTION_MODE, COMPACT_HASH_CHECK_TIME, FEATURE_GATES);
         rejectUnsupportedFlags();
@@ -143,11 +153,17 @@ public final class ServerConfigFactory {
         }
         values.validate(WAL_DIR);
         config().discovery();
-        values.validate(MAX_REQUEST_BYTES, MAX_TXN_OPS, AUTO_COMPACTION_RETENTION, COMPACTION_BATCH_LIMIT);
+        values.validate(
+                MAX_REQUEST_BYTES, MAX_TXN_OPS, AUTO_COMPACTION_RETENTION, COMPACTION_BATCH_LIMIT);
         selectPluginsDirectory(home);
         values.validate(TRANSPORT_SETTING, MAX_LEARNERS);
-        String productName = DistributionDefaults.read(home).product().map(Product::name).orElse(Launch.DEFAULT_PRODUCT_NAME);
-        values.validate(SERVICE_SETTING, LISTEN_EXTENSION_URLS, SERVICE_TIMEOUT, DISCOVERY_SERVICE_PATH);
+        String productName =
+                DistributionDefaults.read(home)
+                        .product()
+                        .map(Product::name)
+                        .orElse(Launch.DEFAULT_PRODUCT_NAME);
+        values.validate(
+                SERVICE_SETTING, LISTEN_EXTENSION_URLS, SERVICE_TIMEOUT, DISCOVERY_SERVICE_PATH);
         checkSecurity();
         var launch = new Launch(commandLine, changedFlags, productName, memoryLimitBytes());
         checkPolicies();
@@ -162,15 +178,30 @@ public final class ServerConfigFactory {
 
     private void configureLogging() {
         values.validate(LOGGER);
-        var settings = new Log.Settings(Log.Level.valueOf(values.get(LOG_LEVEL)), Log.Format.parse(values.get(LOG_FORMAT)));
+        var settings =
+                new Log.Settings(
+                        Log.Level.valueOf(values.get(LOG_LEVEL)),
+                        Log.Format.parse(values.get(LOG_FORMAT)));
         values.validate(ENABLE_LOG_ROTATION);
-        log.configure(settings, values.get(LOG_OUTPUTS), values.get(ENABLE_LOG_ROTATION) ? Optional.of(values.get(LOG_ROTATION_CONFIG_JSON)) : Optional.empty());
+        log.configure(
+                settings,
+                values.get(LOG_OUTPUTS),
+                values.get(ENABLE_LOG_ROTATION)
+                        ? Optional.of(values.get(LOG_ROTATION_CONFIG_JSON))
+                        : Optional.empty());
     }
 
     private void checkAddresses() {
-        values.validate(LISTEN_PEER_URLS, LISTEN_CLIENT_URLS, LISTEN_CLIENT_HTTP_URLS, INITIAL_ADVERTISE_PEER_URLS, ADVERTISE_CLIENT_URLS);
+        values.validate(
+                LISTEN_PEER_URLS,
+                LISTEN_CLIENT_URLS,
+                LISTEN_CLIENT_HTTP_URLS,
+                INITIAL_ADVERTISE_PEER_URLS,
+                ADVERTISE_CLIENT_URLS);
         if (values.get(LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
-            log.warn("Running http and grpc server on single port. This is not recommended for" + " production.");
+            log.warn(
+                    "Running http and grpc server on single port. This is not recommended for"
+                            + " production.");
         }
     }
 
@@ -178,23 +209,39 @@ public final class ServerConfigFactory {
     private void rejectUnsupportedFlags() {
         for (Setting<?> flag : values.explicitSettings()) {
             if (flag.support() != Support.DEFAULT_ONLY || !isChanged(flag)) continue;
-            String defaultValue = flag.displayedDefault().isEmpty() ? "empty" : flag.displayedDefault();
-            throw new ConfigException("flag %s supports only its default (%s). %s".formatted(flag, defaultValue, flag.note()));
+            String defaultValue =
+                    flag.displayedDefault().isEmpty() ? "empty" : flag.displayedDefault();
+            throw new ConfigException(
+                    "flag %s supports only its default (%s). %s"
+                            .formatted(flag, defaultValue, flag.note()));
         }
     }
 
-    /** Rejects credentials in URLs that are published to clients, for example in the member list. */
+    /**
+     * Rejects credentials in URLs that are published to clients, for example in the member list.
+     */
     private void rejectPublishedCredentials() {
-        for (Setting<?> flag : List.of(ADVERTISE_CLIENT_URLS, INITIAL_ADVERTISE_PEER_URLS, INITIAL_CLUSTER, DISCOVERY_SERVICE_URL)) {
+        for (Setting<?> flag :
+                List.of(
+                        ADVERTISE_CLIENT_URLS,
+                        INITIAL_ADVERTISE_PEER_URLS,
+                        INITIAL_CLUSTER,
+                        DISCOVERY_SERVICE_URL)) {
             String text = values.text(flag);
             if (Redaction.maskUrlCredentials(text).equals(text)) continue;
-            throw new ConfigException(flag + " is published to clients; remove the user name and password from it");
+            throw new ConfigException(
+                    flag + " is published to clients; remove the user name and password from it");
         }
     }
 
     private void warnIfDefaultName() {
         if (isChanged(NAME)) return;
-        log.warn("it isn't recommended to use default name, please set a value for --name. Note that" + " etcd might run into issue when multiple members have the same default" + " name", "name", values.get(NAME));
+        log.warn(
+                "it isn't recommended to use default name, please set a value for --name. Note that"
+                        + " etcd might run into issue when multiple members have the same default"
+                        + " name",
+                "name",
+                values.get(NAME));
     }
 
     private void warnAboutIgnoredFlags() {
@@ -206,13 +253,20 @@ public final class ServerConfigFactory {
             log.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
         }
         if (values.isSet(V2_DEPRECATION)) {
-            log.warn("--v2-deprecation is deprecated and scheduled for removal in v3.8. The default" + " value is enforced, ignoring user input.");
+            log.warn(
+                    "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default"
+                            + " value is enforced, ignoring user input.");
         }
         for (Setting<?> flag : values.explicitSettings()) {
             if (flag.type() == SettingType.IGNORED) {
                 log.warn("flag is no longer supported - ignoring", "flag-name", flag.name());
             } else if (flag.support() == Support.NO_EFFECT && isChanged(flag)) {
-                log.warn("flag has no effect in this release", "flag-name", flag.name(), "reason", flag.note());
+                log.warn(
+                        "flag has no effect in this release",
+                        "flag-name",
+                        flag.name(),
+                        "reason",
+                        flag.note());
             }
         }
     }
@@ -226,7 +280,11 @@ public final class ServerConfigFactory {
         Map<String, String> changed = new HashMap<>();
         for (Setting<?> flag : values.explicitSettings()) {
             if (!isChanged(flag)) continue;
-            changed.put(flag.name(), flag.type() == SettingType.SETTINGS ? values.get(flag).toString() : flag.redactForHttp(values.text(flag)));
+            changed.put(
+                    flag.name(),
+                    flag.type() == SettingType.SETTINGS
+                            ? values.get(flag).toString()
+                            : flag.redactForHttp(values.text(flag)));
         }
         return changed;
     }
@@ -249,13 +307,18 @@ public final class ServerConfigFactory {
         if (replaceClientUrls) advertise(ADVERTISE_CLIENT_URLS, host.get(), LISTEN_CLIENT_URLS);
     }
 
-    private boolean isUnreachable(Setting<List<MemberUrl>> advertised, Setting<List<MemberUrl>> listen) {
-        return MemberUrl.toStrings(values.get(advertised)).equals(List.of(advertised.defaultValue()))
+    private boolean isUnreachable(
+            Setting<List<MemberUrl>> advertised, Setting<List<MemberUrl>> listen) {
+        return MemberUrl.toStrings(values.get(advertised))
+                        .equals(List.of(advertised.defaultValue()))
                 && values.get(listen).getFirst().host().equals("0.0.0.0");
     }
 
     private void advertise(Setting<?> advertised, String host, Setting<List<MemberUrl>> listen) {
-        values = values.with(advertised, MemberUrl.of("http", host, values.get(listen).getFirst().port()));
+        values =
+                values.with(
+                        advertised,
+                        MemberUrl.of("http", host, values.get(listen).getFirst().port()));
     }
 
     /** The default plugin directory may be absent, but an explicit one must exist. */
@@ -264,16 +327,23 @@ public final class ServerConfigFactory {
         if (explicitPath.isEmpty()) {
             if (home.isPresent()) values = values.with(PLUGINS_DIR, home.get().resolve("plugins"));
         } else if (!Files.isDirectory(explicitPath.get())) {
-            throw new ConfigException("--plugins-dir=" + explicitPath.get() + " is not a directory");
+            throw new ConfigException(
+                    "--plugins-dir=" + explicitPath.get() + " is not a directory");
         }
     }
 
     private void checkSecurity() {
-        if (fromFile && values.get(SELF_SIGNED_CERT_VALIDITY) == 0) values = values.with(SELF_SIGNED_CERT_VALIDITY, 1);
+        if (fromFile && values.get(SELF_SIGNED_CERT_VALIDITY) == 0)
+            values = values.with(SELF_SIGNED_CERT_VALIDITY, 1);
         config().clientTls();
         config().peerTls();
         // No value is set after this, so key files, which may be pipes, are read only once.
-        values.validate(AUTH_TOKEN, BCRYPT_COST, AUTHENTICATION_SETTING, AUTHENTICATION_TIMEOUT, AUTHENTICATION_SESSION_TTL);
+        values.validate(
+                AUTH_TOKEN,
+                BCRYPT_COST,
+                AUTHENTICATION_SETTING,
+                AUTHENTICATION_TIMEOUT,
+                AUTHENTICATION_SESSION_TTL);
     }
 
     /**
@@ -292,7 +362,6 @@ public final class ServerConfigFactory {
         return appliedBytes;
     }
 
-
     private void checkPolicies() {
         values.validate(AUDIT_LOG_CALLS, AUDIT_LOG, AUDIT_LOG_ROTATION_CONFIG_JSON, AUDIT_SETTING);
         config().requestLimits();
@@ -302,8 +371,15 @@ public final class ServerConfigFactory {
     }
 
     private void warnAboutUnusedTracingFlags() {
-        List<String> unused = ObservabilitySettings.TRACING.settings().stream().filter(values::hasValue).map(Setting::name).toList();
+        List<String> unused =
+                ObservabilitySettings.TRACING.settings().stream()
+                        .filter(values::hasValue)
+                        .map(Setting::name)
+                        .toList();
         if (unused.isEmpty()) return;
-        log.warn("tracing flags have no effect; add --enable-distributed-tracing, or remove them", "flag-names", unused);
+        log.warn(
+                "tracing flags have no effect; add --enable-distributed-tracing, or remove them",
+                "flag-names",
+                unused);
     }
 }

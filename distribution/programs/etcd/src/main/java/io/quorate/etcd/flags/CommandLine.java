@@ -39,7 +39,8 @@ public final class CommandLine {
         GoFlags<Setting<?>> goFlags =
                 GoFlags.parse(arguments, SettingCatalog::find, CommandLine::hintForUnknownFlag);
         Configuration values = Configuration.DEFAULT;
-        for (var assignment : goFlags.assignments()) values = values.with(assignment.flag(), assignment.text());
+        for (var assignment : goFlags.assignments())
+            values = values.with(assignment.flag(), assignment.text());
         return new Arguments(
                 values, goFlags.remainingArgs().stream().findFirst(), goFlags.helpRequested());
     }
@@ -62,8 +63,7 @@ public final class CommandLine {
                 result.add(argument);
             } else if (equalsIndex < 0) {
                 result.add(argument);
-                flagAwaitingValue =
-                        findByArgument(argument).filter(flag -> !flag.isBoolean());
+                flagAwaitingValue = findByArgument(argument).filter(flag -> !flag.isBoolean());
             } else {
                 String value = argument.substring(equalsIndex + 1);
                 Optional<Setting<?>> flag = findByArgument(argument.substring(0, equalsIndex));

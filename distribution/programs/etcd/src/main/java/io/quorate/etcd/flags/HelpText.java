@@ -38,7 +38,7 @@ Usage:
         for (Section section : SettingCatalog.SECTIONS) {
             text.append('\n').append(section.title()).append(":\n");
             for (Setting<?> flag : section.settings()) {
- appendFlag(text, flag, distribution.defaultValues(flag.name()));
+                appendFlag(text, flag, distribution.defaultValues(flag.name()));
             }
         }
         return text.append('\n').toString();

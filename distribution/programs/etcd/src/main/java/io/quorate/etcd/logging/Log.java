@@ -211,7 +211,6 @@ public final class Log {
         String lowerCaseName() {
             return name().toLowerCase(Locale.ROOT);
         }
-
     }
 
     /** The output format. */

@@ -21,6 +21,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_CN;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -86,8 +87,7 @@ class ConfigFileTest {
     })
     @Tag("CF-01")
     void parsesYamlNumberForms(String input, long expected) throws IOException {
-        assertEquals(
-                expected, read("quota-backend-bytes: " + input).get(QUOTA_BACKEND_BYTES));
+        assertEquals(expected, read("quota-backend-bytes: " + input).get(QUOTA_BACKEND_BYTES));
     }
 
     @ParameterizedTest
@@ -188,15 +188,18 @@ class ConfigFileTest {
         Configuration values =
                 read("transport: http2\ntransport-setting:\n  http2:\n    idle-timeout: 9s\n");
         assertEquals("http2", values.text(TRANSPORT));
-        assertEquals("{http2={idle-timeout=9s}}", values.get(TRANSPORT_SETTING).byPlugin().toString());
+        assertEquals(
+                "{http2={idle-timeout=9s}}", values.get(TRANSPORT_SETTING).byPlugin().toString());
         assertTrue(values.get(STORAGE_SETTING).byPlugin().isEmpty());
     }
 
     @Test
     void readsPluginSettingsAsMapOfMaps() throws IOException {
-        Configuration values = read("storage-setting:\n  file:\n    segment-bytes: 1\n    sync: x\n");
+        Configuration values =
+                read("storage-setting:\n  file:\n    segment-bytes: 1\n    sync: x\n");
         assertEquals(
-                "{file={segment-bytes=1, sync=x}}", values.get(STORAGE_SETTING).byPlugin().toString());
+                "{file={segment-bytes=1, sync=x}}",
+                values.get(STORAGE_SETTING).byPlugin().toString());
     }
 
     @Test

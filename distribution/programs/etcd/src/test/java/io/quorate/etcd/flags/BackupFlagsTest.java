@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,15 +20,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.time.Duration;
 
 class BackupFlagsTest {
-    
 
     @Test
     void urlEnablesTheBackupWithHourlySnapshotsForAWeek() {
         Configuration values = Configuration.DEFAULT.with(BACKUP_URL, "file:///backups");
-values.validateAll();
-assertEquals(Duration.ofHours(1), values.get(BACKUP_SNAPSHOT_INTERVAL));
-assertEquals(Duration.ofDays(7), values.get(BACKUP_RETENTION));
-assertEquals(512 << 20, values.get(BACKUP_MAX_LOG_SIZE));
+        values.validateAll();
+        assertEquals(Duration.ofHours(1), values.get(BACKUP_SNAPSHOT_INTERVAL));
+        assertEquals(Duration.ofDays(7), values.get(BACKUP_RETENTION));
+        assertEquals(512 << 20, values.get(BACKUP_MAX_LOG_SIZE));
     }
 
     @ParameterizedTest
@@ -42,7 +42,8 @@ assertEquals(512 << 20, values.get(BACKUP_MAX_LOG_SIZE));
         "'', backup-setting, s3.region=eu-west-1"
     })
     void invalidValueIsRejectedWithTheNameOfItsFlag(String url, String flag, String value) {
-        Configuration values = Configuration.DEFAULT.with(BACKUP_URL, url).with(SettingCatalog.get(flag), value);
+        Configuration values =
+                Configuration.DEFAULT.with(BACKUP_URL, url).with(SettingCatalog.get(flag), value);
         var error = assertThrows(ConfigException.class, values::validateAll);
         assertTrue(error.getMessage().startsWith("--" + flag), error::getMessage);
     }

@@ -3,6 +3,7 @@ package io.quorate.etcd.flags;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -153,7 +154,9 @@ class CommandLineTest {
     @Tag("FX-07")
     void obsoleteFlagsAreAccepted() throws UsageException {
         Configuration values = parse("--force --vv --snapshot=3").values();
-        assertTrue(values.isSet(SettingCatalog.get("vv")) && values.isSet(SettingCatalog.get("snapshot")));
+        assertTrue(
+                values.isSet(SettingCatalog.get("vv"))
+                        && values.isSet(SettingCatalog.get("snapshot")));
     }
 
     private static Arguments parse(String commandLine) throws UsageException {

@@ -1,6 +1,7 @@
 package io.quorate.etcd.flags;
 
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -107,7 +108,9 @@ class FlagTableTest {
     void flagHasEtcdTypeAndDefault(String name, ExpectedFlag spec) {
         Setting<?> flag = SettingCatalog.get(name);
         assertTrue(flag.isDefault(spec.defaultValue), name + " is " + flag.defaultValue());
-        assertEquals("ETCD_" + name.toUpperCase().replace('-', '_'), EnvironmentVariables.variableName(flag));
+        assertEquals(
+                "ETCD_" + name.toUpperCase().replace('-', '_'),
+                EnvironmentVariables.variableName(flag));
         assertEquals(spec.type.equals("bool"), flag.isBoolean());
         assertFalse(
                 spec.type.matches("bool|u?int.*|duration")
@@ -166,10 +169,10 @@ class FlagTableTest {
         specs().forEach(spec -> expectedNames.add((String) spec.get()[0]));
         List<String> actualNames = new ArrayList<>();
         for (Section section : SettingCatalog.SECTIONS) {
-if (section.title().matches("Legacy.*|.*\\(Quorate\\)")) continue;
-section.settings().forEach(flag -> actualNames.add(flag.name()));
-}
-actualNames.remove("version");
+            if (section.title().matches("Legacy.*|.*\\(Quorate\\)")) continue;
+            section.settings().forEach(flag -> actualNames.add(flag.name()));
+        }
+        actualNames.remove("version");
         assertEquals(
                 String.join("\n", expectedNames),
                 String.join("\n", actualNames.stream().sorted().toList()));
@@ -189,7 +192,13 @@ actualNames.remove("version");
                         ", ",
                         Stream.of(FeatureGate.values())
                                 .map(gate ->
-                                        gate + " " + gate.stage() + " " + Configuration.DEFAULT.get(FEATURE_GATES).contains(gate))
+                                        gate
+                                                + " "
+                                                + gate.stage()
+                                                + " "
+                                                + Configuration.DEFAULT
+                                                        .get(FEATURE_GATES)
+                                                        .contains(gate))
                                 .toList()));
     }
 

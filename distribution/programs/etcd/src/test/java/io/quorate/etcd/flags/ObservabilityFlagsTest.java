@@ -47,9 +47,10 @@ class ObservabilityFlagsTest {
     }
 
     /** Builds a configuration that causes no other warning. */
-private ServerConfig build(String commandLine) throws UsageException {
-String quiet = " --name=a --data-dir=a --listen-client-http-urls=http://127.0.0.1:1";
-Configuration values = CommandLine.parse(List.of((commandLine + quiet).split(" "))).values();
-return ServerConfigFactory.build(values, false, Optional.empty(), log.log());
+    private ServerConfig build(String commandLine) throws UsageException {
+        String quiet = " --name=a --data-dir=a --listen-client-http-urls=http://127.0.0.1:1";
+        Configuration values =
+                CommandLine.parse(List.of((commandLine + quiet).split(" "))).values();
+        return ServerConfigFactory.build(values, false, Optional.empty(), log.log());
     }
 }

@@ -43,9 +43,7 @@ class SecretRedactionTest {
         List<String> argumentList = List.of(arguments);
         try {
             launcher.configure(argumentList, CommandLine.parse(argumentList))
-                    .ifPresent(config ->
-                            err.print(
-                                    config.launch()));
+                    .ifPresent(config -> err.print(config.launch()));
         } catch (UsageException e) {
             launcher.run(argumentList);
         }
@@ -85,7 +83,8 @@ class SecretRedactionTest {
                 assertRedacted(captureOutput(Map.of(), "--" + flag.name(), value));
                 assertRedacted(captureOutput(Map.of(), "-" + flag.name() + "=" + value));
                 assertRedacted(captureOutput(Map.of(), "---" + flag.name() + "=" + value));
-                assertRedacted(captureOutput(Map.of(EnvironmentVariables.variableName(flag), value)));
+                assertRedacted(
+                        captureOutput(Map.of(EnvironmentVariables.variableName(flag), value)));
                 assertRedacted(captureOutputForConfigFile(flag.name() + ": '" + value + "'\n"));
             }
             if (flag.name().matches(".*(password|passphrase|secret).*")) {

@@ -140,12 +140,9 @@ final class StartupIT {
         assertNotEquals(List.of(), loadedJerseyClasses(classLoadLog));
     }
 
-    
     private static List<String> loadedJerseyClasses(Path classLoadLog) throws IOException {
         try (Stream<String> lines = Files.lines(classLoadLog)) {
-            return lines.filter(line ->
-                            line.matches(".* (org\\.glassfish|jakarta)\\..*"))
-                    .toList();
+            return lines.filter(line -> line.matches(".* (org\\.glassfish|jakarta)\\..*")).toList();
         }
     }
 }

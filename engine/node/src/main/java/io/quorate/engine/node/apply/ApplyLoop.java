@@ -38,7 +38,6 @@ import java.util.function.LongSupplier;
 public final class ApplyLoop implements EventLoop {
     private static final long SPILL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> pendingWork = new ArrayDeque<>();
     private final StateWriter state;
@@ -52,7 +51,7 @@ public final class ApplyLoop implements EventLoop {
     private final Workers workers;
     private final Consumer<Command> reclaimSpace = this::reclaimSpaceFor;
     private final AtomicBoolean progressed = new AtomicBoolean();
-    
+
     private boolean stopping;
     private volatile boolean stopRequested;
     private boolean commitDeferred;
@@ -72,7 +71,15 @@ public final class ApplyLoop implements EventLoop {
      * @param failures receives the error that terminates this loop. Nothing is applied after any
      *     failure of the member
      */
-    public ApplyLoop(StateWriter state, EntryApplier applier, Checkpointer checkpointer, CompactionScheduler compaction, SpaceAlarm spaceAlarm, RaftInbox raft, FailureHandler failures, NodeRuntime runtime) {
+    public ApplyLoop(
+            StateWriter state,
+            EntryApplier applier,
+            Checkpointer checkpointer,
+            CompactionScheduler compaction,
+            SpaceAlarm spaceAlarm,
+            RaftInbox raft,
+            FailureHandler failures,
+            NodeRuntime runtime) {
         this.state = state;
         this.applier = applier;
         this.checkpointer = checkpointer;
@@ -107,7 +114,6 @@ public final class ApplyLoop implements EventLoop {
     public void retryCommit() {
         mailbox.post(Signal.RETRY_COMMIT);
     }
-
 
     /**
      * Returns whether the loop has applied an entry, or a part of a large one, since the last call.
@@ -175,7 +181,6 @@ public final class ApplyLoop implements EventLoop {
         return !commitDeferred;
     }
 
-
     private void compact(long applyNanos) {
         long pauseNanos =
                 compaction.runSlice(
@@ -219,9 +224,9 @@ public final class ApplyLoop implements EventLoop {
                     responses.addAll(batch.responses);
                 }
                 case InstallSnapshot(ReceivedSnapshot snapshot) -> {
-applier.installSnapshot(snapshot);
-raft.post(new RaftEvent.SnapshotInstalled(state.applied()));
-}
+                    applier.installSnapshot(snapshot);
+                    raft.post(new RaftEvent.SnapshotInstalled(state.applied()));
+                }
                 case Signal.STOP -> stopping = true;
                 case Signal.RESUME_COMPACTION -> compactionPaused = false;
                 case Signal.RETRY_COMMIT -> commitDeferred = !checkpointer.retry(state);
@@ -234,7 +239,6 @@ raft.post(new RaftEvent.SnapshotInstalled(state.applied()));
             reportApplied(new RaftEvent.EntriesApplied(state.applied(), changes, responses));
         }
     }
-
 
     /**
      * Bounds the write batch within an iteration. A small entry can write much more than its own
@@ -274,15 +278,6 @@ raft.post(new RaftEvent.SnapshotInstalled(state.applied()));
         }
     }
 
-
-
-
-
-
-
-
-
-
     /** Signals that the member stopped while a large command was waiting for disk space. */
     private static final class SpillAbortedException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -300,6 +295,4 @@ raft.post(new RaftEvent.SnapshotInstalled(state.applied()));
         RESUME_COMPACTION,
         RETRY_COMMIT
     }
-
-    
 }

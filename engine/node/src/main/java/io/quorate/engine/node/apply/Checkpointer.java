@@ -81,7 +81,8 @@ public final class Checkpointer {
      * @param diskMonitor notified instead if the disk is full
      */
     public Checkpointer(
-            NodeConfig config, long maxUncommittedBytes,
+            NodeConfig config,
+            long maxUncommittedBytes,
             LongSupplier logSizeBytes,
             LongSupplier nanoTime,
             NodeMetrics.CheckpointDurations checkpointMetrics,

@@ -16,7 +16,6 @@ import java.time.Duration;
  *     #PAUSE_FACTOR} times the duration of the step, unless another compaction is waiting
  */
 public record CompactionThrottle(int batchLimit, Duration pause) {
-    
 
     static final int PAUSE_FACTOR = 8;
 
@@ -50,4 +49,3 @@ public record CompactionThrottle(int batchLimit, Duration pause) {
                 : Math.max(pause.toNanos(), PAUSE_FACTOR * stepNanos);
     }
 }
-

@@ -63,7 +63,16 @@ public final class EntryApplier {
      * @param lessor notified of granted and revoked leases before their proposals complete
      * @param authentication notified of token changes and of the applied index
      */
-    public EntryApplier(StateWriter state, ReplicaState replica, PendingProposals proposals, SpaceAlarm spaceAlarm, ApplyObserver observer, LogSubscriber subscriber, Lessor lessor, Authentication authentication, LongSupplier nanoTime) {
+    public EntryApplier(
+            StateWriter state,
+            ReplicaState replica,
+            PendingProposals proposals,
+            SpaceAlarm spaceAlarm,
+            ApplyObserver observer,
+            LogSubscriber subscriber,
+            Lessor lessor,
+            Authentication authentication,
+            LongSupplier nanoTime) {
         this.state = state;
         this.compatibility = new EtcdCompatibility(state);
         this.replica = replica;
@@ -163,7 +172,8 @@ public final class EntryApplier {
      */
     private void onQuotaExceeded(@Nullable PendingProposal proposal) {
         observer.onQuotaExceeded(quota.maxBytes());
-        spaceAlarm.raiseForQuota()
+        spaceAlarm
+                .raiseForQuota()
                 .whenComplete((raised, thrown) -> {
                     if (proposal != null) {
                         proposals.reject(proposal, EtcdError.NO_SPACE.exception());
@@ -230,7 +240,6 @@ public final class EntryApplier {
         authentication.onSnapshotInstalled();
         publishApplied();
         observer.onSnapshotApplied(state);
-        
     }
 
     /** Completes the proposals of the entries that were applied since the last call. */
@@ -242,13 +251,14 @@ public final class EntryApplier {
     private void complete(Completion completion) {
         if (completion.rejection != null) {
             proposals.reject(completion.proposal, completion.rejection);
-        } else if (completion.proposal.command()
-                        instanceof Command.Compact(var compact) && compact.getPhysical()) {
+        } else if (completion.proposal.command() instanceof Command.Compact(var compact)
+                && compact.getPhysical()) {
             // A physical compaction completes when the records are deleted, which may take longer
             // than the request timeout.
             if (!proposals.detach(completion.proposal)) return;
             CompletableFuture<Result> future = completion.proposal.future();
-            state.kv().whenCompacted(compact.getRevision())
+            state.kv()
+                    .whenCompacted(compact.getRevision())
                     .whenComplete((done, thrown) -> {
                         if (thrown == null) future.complete(completion.result);
                         else future.completeExceptionally(EtcdError.STOPPED.exception());
@@ -259,5 +269,6 @@ public final class EntryApplier {
     }
 
     /** The outcome of a local proposal. Either the result or the rejection is null. */
-    private record Completion(PendingProposal proposal, @Nullable Result result, @Nullable EtcdException rejection) {}
+    private record Completion(
+            PendingProposal proposal, @Nullable Result result, @Nullable EtcdException rejection) {}
 }

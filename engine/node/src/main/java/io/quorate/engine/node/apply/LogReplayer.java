@@ -105,7 +105,8 @@ public final class LogReplayer {
         }
         try {
             Command command =
-                    EntryApplier.effectiveCommand(entry, request, new EtcdCompatibility(state), false);
+                    EntryApplier.effectiveCommand(
+                            entry, request, new EtcdCompatibility(state), false);
             state.apply(command, request.caller(), position, /* inlineBytes= */ 0);
         } catch (EtcdException e) {
             // The command was also rejected when it was first applied.

@@ -40,14 +40,32 @@ public record NodeConfig(
         boolean stateInHeap) {
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Returns a configuration with a new memory budget. Checkpoints depend on the entry count only. */
-    public static NodeConfig of(Configuration settings, List<String> peerUrls, Map<String, List<String>> initialCluster) {
-        return new NodeConfig(settings, peerUrls, initialCluster, settings.get(INITIAL_CLUSTER_TOKEN), 0, settings.get(BACKUP_MAX_LOG_SIZE), MemoryBudget.ofMaxHeap(), false);
+    /**
+     * Returns a configuration with a new memory budget. Checkpoints depend on the entry count only.
+     */
+    public static NodeConfig of(
+            Configuration settings,
+            List<String> peerUrls,
+            Map<String, List<String>> initialCluster) {
+        return new NodeConfig(
+                settings,
+                peerUrls,
+                initialCluster,
+                settings.get(INITIAL_CLUSTER_TOKEN),
+                0,
+                settings.get(BACKUP_MAX_LOG_SIZE),
+                MemoryBudget.ofMaxHeap(),
+                false);
     }
 
     /** Returns the configuration of a single-member cluster with etcd's defaults. */
-    public static NodeConfig singleMember(String name, List<String> clientUrls, List<String> peerUrls, String clusterToken) {
-        Configuration settings = Configuration.DEFAULT.with(NAME, name).with(ADVERTISE_CLIENT_URLS, clientUrls).with(INITIAL_CLUSTER_TOKEN, clusterToken);
+    public static NodeConfig singleMember(
+            String name, List<String> clientUrls, List<String> peerUrls, String clusterToken) {
+        Configuration settings =
+                Configuration.DEFAULT
+                        .with(NAME, name)
+                        .with(ADVERTISE_CLIENT_URLS, clientUrls)
+                        .with(INITIAL_CLUSTER_TOKEN, clusterToken);
         return of(settings, peerUrls, Map.of(name, peerUrls));
     }
 
@@ -67,7 +85,15 @@ public record NodeConfig(
     }
 
     private NodeConfig with(Configuration newSettings, MemoryBudget newMemory) {
-        return new NodeConfig(newSettings, peerUrls, initialCluster, clusterToken, checkpointBytes, maxLogBytes, newMemory, stateInHeap);
+        return new NodeConfig(
+                newSettings,
+                peerUrls,
+                initialCluster,
+                clusterToken,
+                checkpointBytes,
+                maxLogBytes,
+                newMemory,
+                stateInHeap);
     }
 
     /** Returns the interval of Raft's logical clock, which is the heartbeat interval. */

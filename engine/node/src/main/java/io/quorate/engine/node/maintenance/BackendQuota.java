@@ -1,6 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
+
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -89,10 +90,7 @@ public final class BackendQuota {
             return;
         }
         if (configuredBytes == 0) {
-            LOG.log(
-                    INFO,
-                    "enabled backend quota with default value",
-                    logFields(maxBytes));
+            LOG.log(INFO, "enabled backend quota with default value", logFields(maxBytes));
             return;
         }
         if (configuredBytes > MAX_SUGGESTED_BYTES) {

@@ -23,8 +23,11 @@ public record CorruptCheck(boolean initial, Duration period, Duration compaction
     public static CorruptCheck of(Configuration config) {
         Set<FeatureGate> gates = config.get(FEATURE_GATES);
         Duration period = config.get(CORRUPT_CHECK_TIME);
-        return new CorruptCheck(gates.contains(FeatureGate.INITIAL_CORRUPT_CHECK), period.isNegative() ? Duration.ZERO : period,
-                gates.contains(FeatureGate.COMPACT_HASH_CHECK) ? config.get(COMPACT_HASH_CHECK_TIME) : Duration.ZERO);
+        return new CorruptCheck(
+                gates.contains(FeatureGate.INITIAL_CORRUPT_CHECK),
+                period.isNegative() ? Duration.ZERO : period,
+                gates.contains(FeatureGate.COMPACT_HASH_CHECK)
+                        ? config.get(COMPACT_HASH_CHECK_TIME)
+                        : Duration.ZERO);
     }
 }
-

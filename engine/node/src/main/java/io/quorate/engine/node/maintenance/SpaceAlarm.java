@@ -28,7 +28,12 @@ public final class SpaceAlarm {
      *
      * @param proposer proposes a command that is safe to apply more than once
      */
-    public SpaceAlarm(StateReader state, ReplicaState replica, BackendQuota quota, StateMemoryLimit stateMemory, Function<Command, CompletableFuture<?>> proposer) {
+    public SpaceAlarm(
+            StateReader state,
+            ReplicaState replica,
+            BackendQuota quota,
+            StateMemoryLimit stateMemory,
+            Function<Command, CompletableFuture<?>> proposer) {
         this.state = state;
         this.replica = replica;
         this.quota = quota;
@@ -64,7 +69,8 @@ public final class SpaceAlarm {
             return CompletableFuture.completedFuture(null);
         }
         logCause.run();
-        return proposer.apply(new Command.RaiseAlarm(alarm)).whenComplete((raised, thrown) -> inFlight.set(false));
+        return proposer.apply(new Command.RaiseAlarm(alarm))
+                .whenComplete((raised, thrown) -> inFlight.set(false));
     }
 
     /** Raises the alarm if the state has grown beyond its share. Called by the apply thread. */
@@ -75,5 +81,4 @@ public final class SpaceAlarm {
         // The alarm cannot stop entries that members with more memory have already committed.
         if (state.storage().memoryBytes() > 2 * stateMemory.shareBytes()) HeapGuard.check();
     }
-
 }

@@ -15,14 +15,10 @@ import java.util.Optional;
  */
 public record ClusterEnvironment(
         Optional<TransportFactory> transportFactory,
-        
         Optional<ExistingCluster> clusterToJoin,
-        
         IdentityStore identityStore) {
-    
 
     /** A single-member cluster without a peer transport. */
     public static final ClusterEnvironment STANDALONE =
-            new ClusterEnvironment(
-                    Optional.empty(), Optional.empty(), IdentityStore.NONE);
+            new ClusterEnvironment(Optional.empty(), Optional.empty(), IdentityStore.NONE);
 }

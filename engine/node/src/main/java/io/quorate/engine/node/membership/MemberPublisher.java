@@ -2,6 +2,7 @@ package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -75,7 +76,9 @@ public final class MemberPublisher {
     public void publish() {
         var attributes =
                 new Command.MemberAttributes(
-                        identity.memberId(), config.get(NAME), MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
+                        identity.memberId(),
+                        config.get(NAME),
+                        MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
         proposer.apply(attributes)
                 .whenComplete((result, thrown) -> {
                     if (thrown == null) {
@@ -113,7 +116,8 @@ public final class MemberPublisher {
                         "{Name:"
                                 + config.get(NAME)
                                 + " ClientURLs:["
-                                + String.join(" ", MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)))
+                                + String.join(
+                                        " ", MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)))
                                 + "]}",
                         "cluster-id",
                         Long.toHexString(identity.clusterId()),

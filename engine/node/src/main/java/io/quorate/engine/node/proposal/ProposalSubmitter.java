@@ -51,7 +51,14 @@ public final class ProposalSubmitter {
     private final ProposalThrottle writeThrottle;
     private final ProposalThrottle priorityThrottle;
 
-    public ProposalSubmitter(NodeConfig config, RaftMemory memory, RequestIdGenerator requestIds, PendingProposals pendingProposals, RaftInbox inbox, NodeMetrics metrics, LongSupplier nanoTime) {
+    public ProposalSubmitter(
+            NodeConfig config,
+            RaftMemory memory,
+            RequestIdGenerator requestIds,
+            PendingProposals pendingProposals,
+            RaftInbox inbox,
+            NodeMetrics metrics,
+            LongSupplier nanoTime) {
         this.requestIds = requestIds;
         this.pendingProposals = pendingProposals;
         this.inbox = inbox;
@@ -60,8 +67,11 @@ public final class ProposalSubmitter {
         this.maxRequestBytes = config.get(MAX_REQUEST_BYTES);
         this.timeoutNanos = config.requestTimeout().toNanos();
         long maxWaitingBytes = memory.waitingProposalBytes();
-        this.writeThrottle = new ProposalThrottle(memory.proposals(), maxWaitingBytes, timeoutNanos, nanoTime);
-        this.priorityThrottle = new ProposalThrottle(memory.priorityProposals(), maxWaitingBytes / 4, timeoutNanos, nanoTime);
+        this.writeThrottle =
+                new ProposalThrottle(memory.proposals(), maxWaitingBytes, timeoutNanos, nanoTime);
+        this.priorityThrottle =
+                new ProposalThrottle(
+                        memory.priorityProposals(), maxWaitingBytes / 4, timeoutNanos, nanoTime);
     }
 
     /**
@@ -190,5 +200,4 @@ public final class ProposalSubmitter {
             default -> true;
         };
     }
-
 }

@@ -32,7 +32,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Admits commands to the Raft loop. A command is rejected without being proposed if the member is
  * stopping, {@link ProposalValidator} rejects it, the disk is full, the quota or the memory for
- * state is exceeded, the backlog is too long, or the command is too large. Otherwise it is passed to the {@link ProposalSubmitter}.
+ * state is exceeded, the backlog is too long, or the command is too large. Otherwise it is passed
+ * to the {@link ProposalSubmitter}.
  *
  * <p>Thread-safe. Unless a proposal waits, all work is done on the caller's thread, without locks.
  * Only a put that keeps its value reads the key index, and so waits while a snapshot is installed.
@@ -43,10 +44,7 @@ public final class Proposer {
     /** Maximum number of entries that are committed but not yet applied. */
     private static final long MAX_APPLY_BACKLOG = 5000;
 
-
     private static final int MAX_ALARMS = 1024;
-
-    
 
     private final ReplicaState replica;
     private final StateReader state;
@@ -58,7 +56,14 @@ public final class Proposer {
     private final SpaceAlarm spaceAlarm;
     private final Set<String> loggedIncompatibilities = ConcurrentHashMap.newKeySet();
 
-    public Proposer(StateReader state, ReplicaState replica, BackendQuota quota, StateMemoryLimit stateMemory, DiskSpaceMonitor diskMonitor, RaftInbox inbox, ProposalSubmitter submitter) {
+    public Proposer(
+            StateReader state,
+            ReplicaState replica,
+            BackendQuota quota,
+            StateMemoryLimit stateMemory,
+            DiskSpaceMonitor diskMonitor,
+            RaftInbox inbox,
+            ProposalSubmitter submitter) {
         this.state = state;
         this.replica = replica;
         this.quota = quota;
@@ -66,7 +71,8 @@ public final class Proposer {
         this.diskMonitor = diskMonitor;
         this.inbox = inbox;
         this.submitter = submitter;
-        this.spaceAlarm = new SpaceAlarm(state, replica, quota, stateMemory, this::proposeIdempotent);
+        this.spaceAlarm =
+                new SpaceAlarm(state, replica, quota, stateMemory, this::proposeIdempotent);
     }
 
     /** Returns this member's NOSPACE alarm, which is proposed through this proposer. */
@@ -161,7 +167,8 @@ public final class Proposer {
                 return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
             }
             if (caughtUp || spaceAlarm.isActive()) {
-                return rejectAfter(fitsQuota ? spaceAlarm.raiseForMemory() : spaceAlarm.raiseForQuota());
+                return rejectAfter(
+                        fitsQuota ? spaceAlarm.raiseForMemory() : spaceAlarm.raiseForQuota());
             }
             return inbox.readBarrier()
                     .thenCompose(_ ->
@@ -190,7 +197,6 @@ public final class Proposer {
         return bufferBytes.isPresent()
                 && !DeletionLimit.admits(command, state, bufferBytes.getAsLong());
     }
-
 
     /** Fails with NO_SPACE once the attempt to raise the alarm has finished. */
     private static CompletableFuture<Result> rejectAfter(CompletableFuture<?> alarm) {
@@ -239,16 +245,4 @@ public final class Proposer {
             return CompletableFuture.failedFuture(e);
         }
     }
-
-
-
-
-
-
-
-
-
-
-
-
 }

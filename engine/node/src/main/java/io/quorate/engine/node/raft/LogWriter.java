@@ -11,8 +11,8 @@ import io.quorate.spi.storage.LogPosition;
 import java.util.function.Consumer;
 
 /**
- * Decides who may write to the log. Appends, the commit index and compaction normally go straight to
- * it, but none may while a snapshot is being installed, because the state store is then ahead of
+ * Decides who may write to the log. Appends, the commit index and compaction normally go straight
+ * to it, but none may while a snapshot is being installed, because the state store is then ahead of
  * the log. Confined to the Raft thread.
  */
 public final class LogWriter {
@@ -30,10 +30,21 @@ public final class LogWriter {
      * @param diskMonitor notified when the log runs out of space
      * @param install installs a snapshot after all entries that are being applied
      */
-    public LogWriter(RaftLogStorage storage, MemoryPool logBuffer, DiskSpaceMonitor diskMonitor, LogCompactor compactor, RaftInbox inbox, Consumer<ReceivedSnapshot> install) {
+    public LogWriter(
+            RaftLogStorage storage,
+            MemoryPool logBuffer,
+            DiskSpaceMonitor diskMonitor,
+            LogCompactor compactor,
+            RaftInbox inbox,
+            Consumer<ReceivedSnapshot> install) {
         this.storage = storage;
         this.compactor = compactor;
-        this.writes = new LogWriteQueue(storage, logBuffer, diskMonitor, () -> inbox.post(RaftEvent.Signal.WRITE_COMPLETED));
+        this.writes =
+                new LogWriteQueue(
+                        storage,
+                        logBuffer,
+                        diskMonitor,
+                        () -> inbox.post(RaftEvent.Signal.WRITE_COMPLETED));
         this.snapshotApplier = new SnapshotApplier(storage, diskMonitor, writes, install);
     }
 

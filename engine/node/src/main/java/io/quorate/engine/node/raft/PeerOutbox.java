@@ -6,7 +6,9 @@ import io.quorate.engine.raft.protocol.MessageType;
 
 import java.util.function.LongSupplier;
 
-/** Sends Raft's messages to the peers, and a snapshot with its data. Confined to the Raft thread. */
+/**
+ * Sends Raft's messages to the peers, and a snapshot with its data. Confined to the Raft thread.
+ */
 public final class PeerOutbox {
     private final PeerSender sender;
     private final OutgoingSnapshots snapshots;
@@ -14,7 +16,11 @@ public final class PeerOutbox {
     private final LongSupplier nanoTime;
     private int snapshotsInFlight;
 
-    public PeerOutbox(PeerSender sender, OutgoingSnapshots snapshots, HeartbeatDelayDetector heartbeatDetector, LongSupplier nanoTime) {
+    public PeerOutbox(
+            PeerSender sender,
+            OutgoingSnapshots snapshots,
+            HeartbeatDelayDetector heartbeatDetector,
+            LongSupplier nanoTime) {
         this.sender = sender;
         this.snapshots = snapshots;
         this.heartbeatDetector = heartbeatDetector;

@@ -55,14 +55,28 @@ public final class ProposalQueue {
      * @param timeoutError returns the error for a proposal with this deadline that has timed out
      * @param revocationDelayNanos how long a deposed leader may renew leases after an election
      */
-    public ProposalQueue(NodeConfig config, MemoryPool logBuffer, PendingProposals proposals, ReplicaState replica, RaftInbox inbox, LongFunction<EtcdError> timeoutError, long revocationDelayNanos, NodeRuntime runtime) {
+    public ProposalQueue(
+            NodeConfig config,
+            MemoryPool logBuffer,
+            PendingProposals proposals,
+            ReplicaState replica,
+            RaftInbox inbox,
+            LongFunction<EtcdError> timeoutError,
+            long revocationDelayNanos,
+            NodeRuntime runtime) {
         this.proposals = proposals;
         this.replica = replica;
         this.timeoutError = timeoutError;
         this.revocationDelayNanos = revocationDelayNanos;
         this.nanoTime = runtime.nanoTime();
-        this.forwardedProposals = new ForwardedProposalBuffer(config.electionTicks(), logBuffer.capacityBytes());
-        this.pacer = new ProposalPacer(logBuffer, nanoTime, runtime.workers(), () -> inbox.post(RaftEvent.Signal.PROPOSALS_DUE));
+        this.forwardedProposals =
+                new ForwardedProposalBuffer(config.electionTicks(), logBuffer.capacityBytes());
+        this.pacer =
+                new ProposalPacer(
+                        logBuffer,
+                        nanoTime,
+                        runtime.workers(),
+                        () -> inbox.post(RaftEvent.Signal.PROPOSALS_DUE));
         this.retries = new ProposalRetries(config.electionTicks());
     }
 
@@ -123,7 +137,8 @@ public final class ProposalQueue {
             }
             if (proposal.term() != 0 && !raft.isLeaderOf(proposal.term())) {
                 proposals.fail(proposal, EtcdError.NOT_LEADER);
-            } else if (proposal.command() instanceof Command.LeaseRevoke && !mayRevokeLeases(raft)) {
+            } else if (proposal.command() instanceof Command.LeaseRevoke
+                    && !mayRevokeLeases(raft)) {
                 retries.postpone(proposal);
             } else {
                 batch.add(proposal);
@@ -153,7 +168,6 @@ public final class ProposalQueue {
     private boolean mayRevokeLeases(RawNode raft) {
         return raft.term() == leaderTerm && nanoTime.getAsLong() - revocationsAllowedAt >= 0;
     }
-
 
     /**
      * Expires and resubmits proposals.

@@ -24,7 +24,7 @@ public final class RaftInbox {
     final LongSupplier nanoTime;
 
     private final InboundThrottle throttle;
-    
+
     private final long timeoutNanos;
     private final BooleanSupplier isStopping;
 
@@ -34,7 +34,11 @@ public final class RaftInbox {
      * @param memory accounts for the messages from peers
      * @param isStopping whether the member is stopping
      */
-    public RaftInbox(NodeConfig config, RaftMemory memory, LongSupplier nanoTime, BooleanSupplier isStopping) {
+    public RaftInbox(
+            NodeConfig config,
+            RaftMemory memory,
+            LongSupplier nanoTime,
+            BooleanSupplier isStopping) {
         this.memory = memory;
         this.throttle = new InboundThrottle(memory, config.electionTimeout().dividedBy(4));
         this.nanoTime = nanoTime;

@@ -48,8 +48,6 @@ import java.util.function.LongSupplier;
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
-
-
     /** Limits the writes and responses that peers can queue behind a stalled or full disk. */
     private static final int MAX_WRITE_BACKLOG = 1 << 14;
 
@@ -90,7 +88,16 @@ public final class RaftLoop implements EventLoop {
      * @param inbox the source of events
      * @param raft a new node from which no Ready has been taken
      */
-    public RaftLoop(RaftInbox inbox, RawNode raft, ReplicaState replica, LogWriter log, ProposalQueue proposals, ReadIndexQueue reads, PeerOutbox peers, StallDetector stallDetector, Callbacks callbacks) {
+    public RaftLoop(
+            RaftInbox inbox,
+            RawNode raft,
+            ReplicaState replica,
+            LogWriter log,
+            ProposalQueue proposals,
+            ReadIndexQueue reads,
+            PeerOutbox peers,
+            StallDetector stallDetector,
+            Callbacks callbacks) {
         this.mailbox = inbox.mailbox;
         this.memory = inbox.memory;
         this.nanoTime = inbox.nanoTime;
@@ -116,8 +123,6 @@ public final class RaftLoop implements EventLoop {
         /** Applies committed entries that are durable locally. */
         void apply(List<Entry> entries, List<Message> responses);
 
-
-
         /** Called when this member is the leader and has applied all entries of earlier terms. */
         void onLeaderReady(long term);
 
@@ -127,22 +132,15 @@ public final class RaftLoop implements EventLoop {
         /** Called with the entries that this member appends as the leader, before it sends them. */
         void onLeaderAppend(List<Entry> entries);
 
-
         /** Posts {@link RaftEvent.Signal#CAMPAIGN_EARLY} after the delay for a rank. */
         void scheduleEarlyCampaign(int rank);
 
         /** Called after membership changes were applied. */
         void onMembershipChanged();
 
-
         /** Called with the error that terminated the loop. */
         void onFailure(Throwable cause);
     }
-
-
-
-
-
 
     /** Posts a tick, unless the previous one is still queued. Thread-safe. */
     public void tick() {
@@ -264,10 +262,10 @@ public final class RaftLoop implements EventLoop {
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
         }
-        if (message.type() == MessageType.PROP && replica.isLeader()) proposals.addForwarded(message);
+        if (message.type() == MessageType.PROP && replica.isLeader())
+            proposals.addForwarded(message);
         else if (!step(message)) proposals.addDropped(message);
     }
-
 
     /** Returns whether a message may cause a log write, or a response that must follow one. */
     private boolean mayWaitForLog(Message message) {
@@ -338,7 +336,9 @@ public final class RaftLoop implements EventLoop {
         reads.onApplied(applied.index());
         campaignIfSoleVoter();
         // Once a leader has applied an entry of its own term, it has applied all earlier entries.
-        if (replica.isLeader() && leaderReadyTerm != replica.term() && applied.term() == replica.term()) {
+        if (replica.isLeader()
+                && leaderReadyTerm != replica.term()
+                && applied.term() == replica.term()) {
             leaderReadyTerm = replica.term();
             callbacks.onLeaderReady(replica.term());
         }
@@ -359,7 +359,7 @@ public final class RaftLoop implements EventLoop {
      * configuration.
      */
     private void campaignIfSoleVoter() {
-        
+
         if (mayCampaign
                 && replica.isSoleVoter()
                 && applied.index() >= initialCommit
@@ -426,9 +426,6 @@ public final class RaftLoop implements EventLoop {
         if (hasLocal || proposals.hasForwarded()) proposals.startRound(raft, hasLocal, this::step);
     }
 
-
-
-
     private void handleReady(Ready ready) {
         proposals.timelines().onReady(ready);
         if (ready.softState() != null) {
@@ -437,7 +434,7 @@ public final class RaftLoop implements EventLoop {
         if (ready.hardState() != null) {
             replica.setHardState(ready.hardState());
         }
-        if (replica.leader() != 0 ) proposals.onLeaderKnown();
+        if (replica.leader() != 0) proposals.onLeaderKnown();
         if (replica.isLeader()) callbacks.onLeaderAppend(ready.entries());
         for (var read : ready.readStates()) {
             reads.confirm(read, replica.applied().index(), nanoTime.getAsLong());
@@ -494,7 +491,6 @@ public final class RaftLoop implements EventLoop {
             readIndexNeedsResend = true;
             proposals.onLeaderChanged(this::step);
             transfers.removeIf(transfer -> transfer.completeIfLeader(softState.leader()));
-            
         }
         if (replica.isLeader() && !isLeader) {
             callbacks.onLeadershipLost();
@@ -524,7 +520,6 @@ public final class RaftLoop implements EventLoop {
         snapshotApplier.finish().forEach(log::write);
     }
 
-
     /** Delivers the responses of durable writes, in order. Returns false if there were none. */
     private boolean finishWrites() throws ProposalDroppedException {
         boolean anyCompleted = false;
@@ -545,7 +540,10 @@ public final class RaftLoop implements EventLoop {
 
     /** Signals the loop to stop. */
     public void stop() {
-        LOG.log(INFO, "stopping raft", LogFields.of("local-member-id", Long.toHexString(replica.memberId())));
+        LOG.log(
+                INFO,
+                "stopping raft",
+                LogFields.of("local-member-id", Long.toHexString(replica.memberId())));
         mailbox.post(RaftEvent.Signal.STOP);
     }
 }

@@ -37,7 +37,12 @@ public final class ReplicaState {
      * @param conf the initial configuration
      * @param applied the position of the state store
      */
-    public ReplicaState(long memberId, ConfState conf, LogPosition applied, NodeMetrics metrics, LongSupplier nanoTime) {
+    public ReplicaState(
+            long memberId,
+            ConfState conf,
+            LogPosition applied,
+            NodeMetrics metrics,
+            LongSupplier nanoTime) {
         this.memberId = memberId;
         this.view = new View(0, false, 0, 0, conf);
         this.applied = applied;
@@ -81,7 +86,10 @@ public final class ReplicaState {
         return leaderChangedAt;
     }
 
-    /** Returns whether this member has recently heard from its leader or, as the leader, from a peer. */
+    /**
+     * Returns whether this member has recently heard from its leader or, as the leader, from a
+     * peer.
+     */
     public boolean hadLeaderContactWithin(long nanos) {
         return leaderChangedAt.isPresent() && nanoTime.getAsLong() - leaderContactAt < nanos;
     }
@@ -106,7 +114,13 @@ public final class ReplicaState {
     }
 
     void setHardState(HardState hardState) {
-        view = new View(view.leader, view.isLeader, hardState.term(), hardState.commit(), view.conf);
+        view =
+                new View(
+                        view.leader,
+                        view.isLeader,
+                        hardState.term(),
+                        hardState.commit(),
+                        view.conf);
     }
 
     void setConf(ConfState conf) {

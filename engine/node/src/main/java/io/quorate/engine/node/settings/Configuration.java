@@ -30,7 +30,8 @@ public final class Configuration {
     private final Map<Setting<?>, String> defaultOverrides;
     private final Map<Setting<?>, Object> cachedValues = new ConcurrentHashMap<>();
 
-    private Configuration(Map<Setting<?>, List<String>> explicitTexts, Map<Setting<?>, String> defaultOverrides) {
+    private Configuration(
+            Map<Setting<?>, List<String>> explicitTexts, Map<Setting<?>, String> defaultOverrides) {
         this.explicitTexts = explicitTexts;
         this.defaultOverrides = defaultOverrides;
     }
@@ -43,10 +44,14 @@ public final class Configuration {
      * @throws InvalidValueException if the syntax is invalid
      */
     public Configuration with(Setting<?> setting, Object value) {
-        String text = value instanceof List<?> list ? list.stream().map(String::valueOf).collect(Collectors.joining(",")) : value.toString();
+        String text =
+                value instanceof List<?> list
+                        ? list.stream().map(String::valueOf).collect(Collectors.joining(","))
+                        : value.toString();
         setting.validate(text);
         List<String> texts = new ArrayList<>();
-        if (setting.type().accumulates()) texts.addAll(explicitTexts.getOrDefault(setting, List.of()));
+        if (setting.type().accumulates())
+            texts.addAll(explicitTexts.getOrDefault(setting, List.of()));
         if (!text.isEmpty()) texts.add(text);
         Map<Setting<?>, List<String>> copy = new LinkedHashMap<>(explicitTexts);
         copy.put(setting, texts);

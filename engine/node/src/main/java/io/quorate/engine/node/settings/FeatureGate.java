@@ -19,14 +19,23 @@ public enum FeatureGate {
     FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", Stage.BETA, ""),
     INITIAL_CORRUPT_CHECK("InitialCorruptCheck", Stage.ALPHA, "initial-corrupt-check"),
     LEASE_CHECKPOINT("LeaseCheckpoint", Stage.ALPHA, "enable-lease-checkpoint"),
-    LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", Stage.ALPHA, "enable-lease-checkpoint-persist"),
+    LEASE_CHECKPOINT_PERSIST(
+            "LeaseCheckpointPersist", Stage.ALPHA, "enable-lease-checkpoint-persist"),
     PRIORITY_REQUEST("PriorityRequest", Stage.ALPHA, ""),
     SET_MEMBER_LOCAL_ADDR("SetMemberLocalAddr", Stage.ALPHA, ""),
-    STOP_GRPC_SERVICE_ON_DEFRAG("StopGRPCServiceOnDefrag", Stage.ALPHA, "stop-grpc-service-on-defrag"),
-    TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", Stage.BETA, "txn-mode-write-with-shared-buffer");
+    STOP_GRPC_SERVICE_ON_DEFRAG(
+            "StopGRPCServiceOnDefrag", Stage.ALPHA, "stop-grpc-service-on-defrag"),
+    TXN_MODE_WRITE_WITH_SHARED_BUFFER(
+            "TxnModeWriteWithSharedBuffer", Stage.BETA, "txn-mode-write-with-shared-buffer");
 
     /** Gates that select between implementations within etcd, or features that are missing here. */
-    public static final List<FeatureGate> WITHOUT_EFFECT = List.of(FAST_LEASE_KEEP_ALIVE, PRIORITY_REQUEST, SET_MEMBER_LOCAL_ADDR, STOP_GRPC_SERVICE_ON_DEFRAG, TXN_MODE_WRITE_WITH_SHARED_BUFFER);
+    public static final List<FeatureGate> WITHOUT_EFFECT =
+            List.of(
+                    FAST_LEASE_KEEP_ALIVE,
+                    PRIORITY_REQUEST,
+                    SET_MEMBER_LOCAL_ADDR,
+                    STOP_GRPC_SERVICE_ON_DEFRAG,
+                    TXN_MODE_WRITE_WITH_SHARED_BUFFER);
 
     /** The maturity of a feature. */
     public enum Stage {
@@ -104,7 +113,9 @@ public enum FeatureGate {
     /** Returns the value of a gate that is not set: that of AllAlpha or AllBeta, or its default. */
     private boolean implicitValue(Map<FeatureGate, Boolean> settings) {
         FeatureGate group = stage == Stage.BETA ? ALL_BETA : ALL_ALPHA;
-        return this == group ? isEnabledByDefault() : settings.getOrDefault(group, isEnabledByDefault());
+        return this == group
+                ? isEnabledByDefault()
+                : settings.getOrDefault(group, isEnabledByDefault());
     }
 
     private static boolean parseEnabled(String gate, String value) {
@@ -115,5 +126,4 @@ public enum FeatureGate {
                     "invalid value of " + gate + "=" + value + ", err: " + e.getMessage());
         }
     }
-
 }

@@ -17,21 +17,40 @@ import java.util.stream.Stream;
 public final class LegacySettings {
     static final Section LEGACY = new Section("Legacy (etcd 3.6 and earlier)");
 
-    public static final Setting<String> DISCOVERY = LEGACY.string("discovery", "").trait(Trait.BOOTSTRAP_TOKEN).help("Discovery v2: URL used to bootstrap the cluster.", "Either a token URL of a discovery registry or a key directory on any"
+    public static final Setting<String> DISCOVERY =
+            LEGACY.string("discovery", "")
+                    .trait(Trait.BOOTSTRAP_TOKEN)
+                    .help(
+                            "Discovery v2: URL used to bootstrap the cluster.",
+                            "Either a token URL of a discovery registry or a key directory on any"
                                     + " server with the v2 API.");
 
-    public static final Setting<String> DISCOVERY_PROXY = LEGACY.string("discovery-proxy", "").trait(Trait.SCHEMELESS_ADDRESS).help("Discovery v2: HTTP proxy for the discovery URL.");
+    public static final Setting<String> DISCOVERY_PROXY =
+            LEGACY.string("discovery-proxy", "")
+                    .trait(Trait.SCHEMELESS_ADDRESS)
+                    .help("Discovery v2: HTTP proxy for the discovery URL.");
 
-    public static final Setting<String> EXPERIMENTAL_ENABLE_V2V3 = LEGACY.string("experimental-enable-v2v3", "").support(Support.DEFAULT_ONLY).help("Prefix of v3 keys that emulate the v2 store.", "The emulation was removed after etcd 3.5. Its keys remain readable"
+    public static final Setting<String> EXPERIMENTAL_ENABLE_V2V3 =
+            LEGACY.string("experimental-enable-v2v3", "")
+                    .support(Support.DEFAULT_ONLY)
+                    .help(
+                            "Prefix of v3 keys that emulate the v2 store.",
+                            "The emulation was removed after etcd 3.5. Its keys remain readable"
                                     + " through the v3 API.");
 
-    public static final Setting<String> PROXY = LEGACY.string("proxy", "off").support(Support.DEFAULT_ONLY).help("Mode of the v2 proxy.", "The v2 proxy was removed after etcd 3.5; use \"etcd gateway\""
+    public static final Setting<String> PROXY =
+            LEGACY.string("proxy", "off")
+                    .support(Support.DEFAULT_ONLY)
+                    .help(
+                            "Mode of the v2 proxy.",
+                            "The v2 proxy was removed after etcd 3.5; use \"etcd gateway\""
                                     + " instead.");
 
     /** Flags of etcd 0.x and 2.0 that etcd still accepts and ignores. They are not in the help. */
     static final Section OBSOLETE = new Section("");
 
-    private static final List<String> OBSOLETE_NAMES = List.of(
+    private static final List<String> OBSOLETE_NAMES =
+            List.of(
                     "cluster-active-size",
                     "cluster-remove-delay",
                     "cluster-sync-interval",
@@ -59,7 +78,11 @@ public final class LegacySettings {
         declareProxyTimeout("proxy-read-timeout", 0);
         declareProxyTimeout("proxy-refresh-interval", 30000);
         declareProxyTimeout("proxy-write-timeout", 5000);
-        Stream.of(MemberSettings.MEMBER, ObservabilitySettings.LOGGING, ObservabilitySettings.TRACING, FeatureSettings.FEATURES)
+        Stream.of(
+                        MemberSettings.MEMBER,
+                        ObservabilitySettings.LOGGING,
+                        ObservabilitySettings.TRACING,
+                        FeatureSettings.FEATURES)
                 .flatMap(section -> section.settings().stream())
                 .filter(setting -> setting.has(Trait.FORMERLY_EXPERIMENTAL))
                 .forEach(LegacySettings::declareAlias);
@@ -80,7 +103,8 @@ public final class LegacySettings {
      *
      * @param onDeprecated receives the experimental settings that are set
      */
-    public static Configuration translateExperimental(Configuration config, Consumer<Setting<?>> onDeprecated) {
+    public static Configuration translateExperimental(
+            Configuration config, Consumer<Setting<?>> onDeprecated) {
         for (Alias alias : ALIASES.values()) {
             if (!config.isSet(alias.experimental)) continue;
             onDeprecated.accept(alias.experimental);
@@ -97,16 +121,24 @@ public final class LegacySettings {
     }
 
     private static void declareProxyTimeout(String name, long defaultMillis) {
-        LEGACY.number(name, SettingType.UNSIGNED, defaultMillis).support(Support.NO_EFFECT).help("Setting of the v2 proxy, in milliseconds.", "The v2 proxy was removed after etcd 3.5.");
+        LEGACY.number(name, SettingType.UNSIGNED, defaultMillis)
+                .support(Support.NO_EFFECT)
+                .help(
+                        "Setting of the v2 proxy, in milliseconds.",
+                        "The v2 proxy was removed after etcd 3.5.");
     }
 
     private static void declareAlias(Setting<?> stable) {
-        var experimental = LEGACY.text(PREFIX + stable.name(), stable.type(), stable.defaultValue()).help("Deprecated; use " + stable + ".");
+        var experimental =
+                LEGACY.text(PREFIX + stable.name(), stable.type(), stable.defaultValue())
+                        .help("Deprecated; use " + stable + ".");
         ALIASES.put(stable.name(), new Alias(experimental, stable));
     }
 
     private static void declareGateAlias(FeatureGate gate) {
-        var experimental = LEGACY.bool(PREFIX + gate.experimentalFlag, gate.isEnabledByDefault()).help("Deprecated; use " + FEATURE_GATES + "=" + gate + "=true.");
+        var experimental =
+                LEGACY.bool(PREFIX + gate.experimentalFlag, gate.isEnabledByDefault())
+                        .help("Deprecated; use " + FEATURE_GATES + "=" + gate + "=true.");
         GATE_ALIASES.add(new GateAlias(experimental, gate));
     }
 

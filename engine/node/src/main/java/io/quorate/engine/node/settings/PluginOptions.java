@@ -23,7 +23,9 @@ public record PluginOptions(String flag, Map<String, Map<String, String>> byPlug
             int dotIndex = text.indexOf('.');
             int equalsIndex = text.indexOf('=');
             byPlugin.computeIfAbsent(text.substring(0, dotIndex), _ -> new TreeMap<>())
-                    .put(text.substring(dotIndex + 1, equalsIndex), text.substring(equalsIndex + 1));
+                    .put(
+                            text.substring(dotIndex + 1, equalsIndex),
+                            text.substring(equalsIndex + 1));
         }
         byPlugin.replaceAll((_, values) -> Collections.unmodifiableMap(values));
         return new PluginOptions(flag, Collections.unmodifiableMap(byPlugin));
@@ -44,7 +46,9 @@ public record PluginOptions(String flag, Map<String, Map<String, String>> byPlug
     public void requireOnly(List<String> selected, String kind, Setting<?> selector) {
         for (String plugin : byPlugin.keySet()) {
             if (selected.contains(plugin)) continue;
-            throw new ConfigException("--%s refers to the %s \"%s\", but %s is \"%s\"".formatted(flag, kind, plugin, selector, String.join(",", selected)));
+            throw new ConfigException(
+                    "--%s refers to the %s \"%s\", but %s is \"%s\""
+                            .formatted(flag, kind, plugin, selector, String.join(",", selected)));
         }
     }
 
@@ -53,7 +57,8 @@ public record PluginOptions(String flag, Map<String, Map<String, String>> byPlug
     public String toString() {
         List<String> masked = new ArrayList<>();
         byPlugin.forEach((plugin, values) -> {
-            for (String key : values.keySet()) masked.add(plugin + "." + key + "=" + Redaction.MASK);
+            for (String key : values.keySet())
+                masked.add(plugin + "." + key + "=" + Redaction.MASK);
         });
         return String.join(" ", masked);
     }

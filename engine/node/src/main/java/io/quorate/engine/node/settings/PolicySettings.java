@@ -13,37 +13,80 @@ public final class PolicySettings {
     static final Section POLICY = new Section("Audit logging and rate limits (Quorate)");
     static final Section CONSOLE = new Section("Console (Quorate)");
 
-    public static final Setting<Long> MEMORY_LIMIT = MEMORY.size("memory-limit", "0").displayedDefault("the container's memory limit").help("Maximum resident memory of the process, for example 512MiB. The heap,"
-                                    + " caches and buffers are sized from it.", "A lower container (cgroup) limit takes precedence. Without any limit,"
+    public static final Setting<Long> MEMORY_LIMIT =
+            MEMORY.size("memory-limit", "0")
+                    .displayedDefault("the container's memory limit")
+                    .help(
+                            "Maximum resident memory of the process, for example 512MiB. The heap,"
+                                    + " caches and buffers are sized from it.",
+                            "A lower container (cgroup) limit takes precedence. Without any limit,"
                                     + " the heap is a quarter of the host's memory.");
 
-    public static final Setting<Optional<Path>> AUDIT_LOG = POLICY.path("audit-log").help("Path of the audit log, which gets one JSON line for each write request"
-                                    + " and each denied request.", "Empty disables the audit log file.");
+    public static final Setting<Optional<Path>> AUDIT_LOG =
+            POLICY.path("audit-log")
+                    .help(
+                            "Path of the audit log, which gets one JSON line for each write request"
+                                    + " and each denied request.",
+                            "Empty disables the audit log file.");
 
-    public static final Setting<String> AUDIT_LOG_CALLS = POLICY.string("audit-log-calls", "writes").check((mode, _) -> checkAuditMode(mode)).help("Requests to audit: writes or all.", "The value writes also covers requests that fail authentication or"
+    public static final Setting<String> AUDIT_LOG_CALLS =
+            POLICY.string("audit-log-calls", "writes")
+                    .check((mode, _) -> checkAuditMode(mode))
+                    .help(
+                            "Requests to audit: writes or all.",
+                            "The value writes also covers requests that fail authentication or"
                                     + " authorization.");
 
-    public static final Setting<RotationConfig> AUDIT_LOG_ROTATION_CONFIG_JSON = POLICY.string("audit-log-rotation-config-json", "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\":"
-                                    + " false, \"compress\": false}").map(RotationConfig::parse).help("Rotation settings for the audit log, in the format of"
-                                    + " --log-rotation-config-json.", "maxsize is in MiB and maxage in days; 0 keeps all rotated files.");
+    public static final Setting<RotationConfig> AUDIT_LOG_ROTATION_CONFIG_JSON =
+            POLICY.string(
+                            "audit-log-rotation-config-json",
+                            "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\":"
+                                    + " false, \"compress\": false}")
+                    .map(RotationConfig::parse)
+                    .help(
+                            "Rotation settings for the audit log, in the format of"
+                                    + " --log-rotation-config-json.",
+                            "maxsize is in MiB and maxage in days; 0 keeps all rotated files.");
 
-    public static final Setting<String> AUDIT_PLUGIN = POLICY.string("audit-plugin", "").help("Name of an audit plugin that receives the same audit records.", "Works with or without --audit-log.");
+    public static final Setting<String> AUDIT_PLUGIN =
+            POLICY.string("audit-plugin", "")
+                    .help(
+                            "Name of an audit plugin that receives the same audit records.",
+                            "Works with or without --audit-log.");
 
-    public static final Setting<PluginOptions> AUDIT_SETTING = POLICY.pluginOptions("audit-setting").check((options, config) -> options.requireOnly(List.of(config.get(AUDIT_PLUGIN)), "audit plugin", AUDIT_PLUGIN)).help("Setting of the audit plugin, for example acme.topic=etcd. Can be"
-                                    + " repeated.", "In the configuration file, use a map from plugin name to a map of"
+    public static final Setting<PluginOptions> AUDIT_SETTING =
+            POLICY.pluginOptions("audit-setting")
+                    .check((options, config) ->
+                            options.requireOnly(
+                                    List.of(config.get(AUDIT_PLUGIN)),
+                                    "audit plugin",
+                                    AUDIT_PLUGIN))
+                    .help(
+                            "Setting of the audit plugin, for example acme.topic=etcd. Can be"
+                                    + " repeated.",
+                            "In the configuration file, use a map from plugin name to a map of"
                                     + " settings.");
 
-    public static final Setting<List<String>> LIMITS = POLICY.list("limits", SettingType.LIST, "").help("Rate and concurrency limits for clients, for example user:alice"
+    public static final Setting<List<String>> LIMITS =
+            POLICY.list("limits", SettingType.LIST, "")
+                    .help(
+                            "Rate and concurrency limits for clients, for example user:alice"
                                     + " requests=100 bytes=4MiB concurrency=10 (requests per second,"
-                                    + " bytes per second, concurrent requests).", "Other scopes are role:NAME, prefix:KEY_PREFIX, user:* (each user"
+                                    + " bytes per second, concurrent requests).",
+                            "Other scopes are role:NAME, prefix:KEY_PREFIX, user:* (each user"
                                     + " separately) and all.");
 
-    public static final Setting<Boolean> ENABLE_CONSOLE = CONSOLE.bool("enable-console", true).help("Serve the web console at /console.", "Disabled in the sample configuration.");
+    public static final Setting<Boolean> ENABLE_CONSOLE =
+            CONSOLE.bool("enable-console", true)
+                    .help(
+                            "Serve the web console at /console.",
+                            "Disabled in the sample configuration.");
 
     private PolicySettings() {}
 
     private static void checkAuditMode(String mode) {
         if (mode.equals("writes") || mode.equals("all")) return;
-        throw new ConfigException("invalid --audit-log-calls \"" + mode + "\"; must be writes or all");
+        throw new ConfigException(
+                "invalid --audit-log-calls \"" + mode + "\"; must be writes or all");
     }
 }

@@ -36,7 +36,8 @@ public final class Section {
 
     /** Declares a setting whose value is its text. */
     Builder<String> text(String name, SettingType type, String defaultValue) {
-        return new Builder<>(settings::add, name, type, defaultValue, (texts, _) -> String.join(",", texts));
+        return new Builder<>(
+                settings::add, name, type, defaultValue, (texts, _) -> String.join(",", texts));
     }
 
     Builder<String> string(String name, String defaultValue) {
@@ -48,15 +49,18 @@ public final class Section {
     }
 
     Builder<Long> number(String name, SettingType type, long defaultValue) {
-        return text(name, type, String.valueOf(defaultValue)).map(text -> GoFormat.parseInt(text, 0));
+        return text(name, type, String.valueOf(defaultValue))
+                .map(text -> GoFormat.parseInt(text, 0));
     }
 
     /** Declares a number that etcd accepts up to 64 bits, but that must fit an {@code int}. */
     Builder<Integer> smallNumber(String name, SettingType type, int defaultValue) {
-        return number(name, type, defaultValue).map(number -> {
-            if (number <= Integer.MAX_VALUE) return number.intValue();
-            throw new ConfigException("--" + name + " must be at most " + Integer.MAX_VALUE);
-        });
+        return number(name, type, defaultValue)
+                .map(number -> {
+                    if (number <= Integer.MAX_VALUE) return number.intValue();
+                    throw new ConfigException(
+                            "--" + name + " must be at most " + Integer.MAX_VALUE);
+                });
     }
 
     /** Declares a number of bytes. */
@@ -65,22 +69,25 @@ public final class Section {
     }
 
     Builder<Duration> duration(String name, String defaultValue) {
-        return text(name, SettingType.DURATION, defaultValue).map(text -> text.isEmpty() ? Duration.ZERO : GoDurations.parse(text));
+        return text(name, SettingType.DURATION, defaultValue)
+                .map(text -> text.isEmpty() ? Duration.ZERO : GoDurations.parse(text));
     }
 
     /** Declares a path, which is empty by default. */
     Builder<Optional<Path>> path(String name) {
-        return string(name, "").map(text -> {
-            if (text.indexOf('\0') >= 0) {
-                throw new ConfigException("--" + name + " contains a NUL character");
-            }
-            return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
-        });
+        return string(name, "")
+                .map(text -> {
+                    if (text.indexOf('\0') >= 0) {
+                        throw new ConfigException("--" + name + " contains a NUL character");
+                    }
+                    return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
+                });
     }
 
     /** Declares sorted URLs without duplicates. An empty value selects the default. */
     Builder<List<MemberUrl>> urls(String name, String defaultValue) {
-        return text(name, SettingType.URLS, defaultValue).map(text -> MemberUrl.parseList(text.isEmpty() ? defaultValue : text));
+        return text(name, SettingType.URLS, defaultValue)
+                .map(text -> MemberUrl.parseList(text.isEmpty() ? defaultValue : text));
     }
 
     /** Declares URLs to bind. Host names are rejected, because their address may change. */
@@ -89,7 +96,9 @@ public final class Section {
     }
 
     static void requireBindable(MemberUrl url) {
-        if (url.isUnixSocket() || url.host().equals("localhost") || IpLiteral.parse(IpLiteral.withoutZone(url.host())).isPresent()) {
+        if (url.isUnixSocket()
+                || url.host().equals("localhost")
+                || IpLiteral.parse(IpLiteral.withoutZone(url.host())).isPresent()) {
             return;
         }
         throw new ConfigException("expected IP in URL for binding (" + url.text() + ")");
@@ -97,11 +106,22 @@ public final class Section {
 
     /** Declares comma-separated elements. Duplicates are dropped. */
     Builder<List<String>> list(String name, SettingType type, String defaultValue) {
-        return text(name, type, defaultValue).map(text -> text.isEmpty() ? List.of() : Stream.of(text.split(",")).distinct().toList());
+        return text(name, type, defaultValue)
+                .map(text ->
+                        text.isEmpty()
+                                ? List.of()
+                                : Stream.of(text.split(",")).distinct().toList());
     }
 
-    /** Declares the settings of plugins, which a repeatable flag gives as {@code plugin.key=value}. */
+    /**
+     * Declares the settings of plugins, which a repeatable flag gives as {@code plugin.key=value}.
+     */
     Builder<PluginOptions> pluginOptions(String name) {
-        return new Builder<>(settings::add, name, SettingType.SETTINGS, "", (texts, _) -> PluginOptions.parse(name, texts));
+        return new Builder<>(
+                settings::add,
+                name,
+                SettingType.SETTINGS,
+                "",
+                (texts, _) -> PluginOptions.parse(name, texts));
     }
 }

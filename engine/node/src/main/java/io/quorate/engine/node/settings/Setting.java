@@ -164,13 +164,21 @@ public final class Setting<T> implements FlagSpec {
 
     /** Properties that few settings have. */
     public enum Trait {
-        /** The value is enough to join a cluster that is bootstrapping. It is logged, as in etcd, but never exposed over HTTP. */
+        /**
+         * The value is enough to join a cluster that is bootstrapping. It is logged, as in etcd,
+         * but never exposed over HTTP.
+         */
         BOOTSTRAP_TOKEN,
-        /** URL redaction would miss credentials in the value, so everything before the last {@code @} is masked. */
+        /**
+         * URL redaction would miss credentials in the value, so everything before the last
+         * {@code @} is masked.
+         */
         SCHEMELESS_ADDRESS,
         /** The setting is not a key of the configuration file. */
         COMMAND_LINE_ONLY,
-        /** etcd 3.5 or 3.6 had the flag with the prefix {@code experimental-}, which still works. */
+        /**
+         * etcd 3.5 or 3.6 had the flag with the prefix {@code experimental-}, which still works.
+         */
         FORMERLY_EXPERIMENTAL
     }
 
@@ -187,7 +195,12 @@ public final class Setting<T> implements FlagSpec {
         private Predicate<Configuration> isUsed = _ -> true;
         private BiConsumer<T, Configuration> checks = (_, _) -> {};
 
-        Builder(Consumer<Setting<?>> section, String name, SettingType type, String defaultValue, BiFunction<List<String>, Configuration, T> reader) {
+        Builder(
+                Consumer<Setting<?>> section,
+                String name,
+                SettingType type,
+                String defaultValue,
+                BiFunction<List<String>, Configuration, T> reader) {
             this.section = section;
             this.name = name;
             this.type = type;
@@ -206,7 +219,12 @@ public final class Setting<T> implements FlagSpec {
          * with an {@link IllegalArgumentException}, whose message is shown to the operator.
          */
         <U> Builder<U> derive(BiFunction<T, Configuration, U> conversion) {
-            return new Builder<>(section, name, type, defaultValue, (texts, config) -> conversion.apply(reader.apply(texts, config), config));
+            return new Builder<>(
+                    section,
+                    name,
+                    type,
+                    defaultValue,
+                    (texts, config) -> conversion.apply(reader.apply(texts, config), config));
         }
 
         Builder<T> displayedDefault(String text) {

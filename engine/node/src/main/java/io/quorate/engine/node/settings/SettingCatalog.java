@@ -9,15 +9,36 @@ import java.util.stream.Stream;
 /** The index of all settings: those of etcd 3.5 to 3.7 and Quorate's own. */
 public final class SettingCatalog {
     /** The sections of the help text, in order. */
-    public static final List<Section> SECTIONS = List.of(MemberSettings.MEMBER, ClusteringSettings.CLUSTERING, SecuritySettings.SECURITY, SecuritySettings.AUTH, ObservabilitySettings.MONITORING, ObservabilitySettings.LOGGING, ObservabilitySettings.TRACING, FeatureSettings.FEATURES, FeatureSettings.UNSAFE, LegacySettings.LEGACY, PluginSettings.STORAGE, PluginSettings.EXTERNAL_AUTH, PluginSettings.ADMISSION, BackupSettings.BACKUP, PolicySettings.MEMORY, PolicySettings.POLICY, PolicySettings.CONSOLE);
+    public static final List<Section> SECTIONS =
+            List.of(
+                    MemberSettings.MEMBER,
+                    ClusteringSettings.CLUSTERING,
+                    SecuritySettings.SECURITY,
+                    SecuritySettings.AUTH,
+                    ObservabilitySettings.MONITORING,
+                    ObservabilitySettings.LOGGING,
+                    ObservabilitySettings.TRACING,
+                    FeatureSettings.FEATURES,
+                    FeatureSettings.UNSAFE,
+                    LegacySettings.LEGACY,
+                    PluginSettings.STORAGE,
+                    PluginSettings.EXTERNAL_AUTH,
+                    PluginSettings.ADMISSION,
+                    BackupSettings.BACKUP,
+                    PolicySettings.MEMORY,
+                    PolicySettings.POLICY,
+                    PolicySettings.CONSOLE);
 
     /** The settings of all sections, in order. */
-    public static final List<Setting<?>> ALL = SECTIONS.stream().flatMap(section -> section.settings().stream()).toList();
+    public static final List<Setting<?>> ALL =
+            SECTIONS.stream().flatMap(section -> section.settings().stream()).toList();
 
     /** Every accepted flag, including the obsolete ones. */
-    public static final List<Setting<?>> ACCEPTED = Stream.concat(ALL.stream(), LegacySettings.OBSOLETE.settings().stream()).toList();
+    public static final List<Setting<?>> ACCEPTED =
+            Stream.concat(ALL.stream(), LegacySettings.OBSOLETE.settings().stream()).toList();
 
-    private static final Map<String, Setting<?>> BY_NAME = ACCEPTED.stream().collect(Collectors.toMap(Setting::name, setting -> setting));
+    private static final Map<String, Setting<?>> BY_NAME =
+            ACCEPTED.stream().collect(Collectors.toMap(Setting::name, setting -> setting));
 
     private SettingCatalog() {}
 

@@ -1,9 +1,6 @@
 package io.quorate.engine.node.settings;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_FALLBACK;
-import static io.quorate.engine.node.settings.ClusteringSettings.V2_DEPRECATION;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
 
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.GoFormat;
@@ -17,8 +14,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The syntax of a setting's value. Each type rejects invalid input with the message of Go or etcd, or one that starts
- * with it.
+ * The syntax of a setting's value. Each type rejects invalid input with the message of Go or etcd,
+ * or one that starts with it.
  */
 public enum SettingType {
     STRING("string"),
@@ -67,8 +64,7 @@ public enum SettingType {
             try {
                 return text.isEmpty() ? "0s" : GoDurations.format(GoDurations.parse(text));
             } catch (InvalidValueException e) {
-                throw new InvalidValueException(
-                        "parse error; " + GoFormat.durationAdvice(text));
+                throw new InvalidValueException("parse error; " + GoFormat.durationAdvice(text));
             }
         }
     },
@@ -125,7 +121,8 @@ public enum SettingType {
             if (text.isEmpty()) return "INFO";
             String level = text.toUpperCase(Locale.ROOT);
             boolean isOneCase = text.equals(level) || text.equals(level.toLowerCase(Locale.ROOT));
-            if (isOneCase && level.matches("DEBUG|INFO|WARN|ERROR|DPANIC|PANIC|FATAL")) return level;
+            if (isOneCase && level.matches("DEBUG|INFO|WARN|ERROR|DPANIC|PANIC|FATAL"))
+                return level;
             throw new InvalidValueException("unrecognized level: \"" + text + "\"");
         }
     },
@@ -147,9 +144,7 @@ public enum SettingType {
             return text;
         }
     },
-    /**
-     * A flag of a long-obsolete etcd release. Any value is accepted and ignored with a warning.
-     */
+    /** A flag of a long-obsolete etcd release. Any value is accepted and ignored with a warning. */
     IGNORED("any value");
 
     private final String description;

@@ -35,7 +35,7 @@ public final class DiskSpaceMonitor {
 
     private final Alarm alarm;
     private final Supplier<List<Alarm>> activeAlarms;
-    
+
     private final Set<Component> fullComponents = EnumSet.noneOf(Component.class);
     private volatile boolean rejectingWrites;
     private volatile long stateBufferBytes;
@@ -66,12 +66,9 @@ public final class DiskSpaceMonitor {
      *
      * @param activeAlarms supplies the active alarms of the cluster
      */
-    public DiskSpaceMonitor(
-            long memberId,
-            Supplier<List<Alarm>> activeAlarms) {
+    public DiskSpaceMonitor(long memberId, Supplier<List<Alarm>> activeAlarms) {
         this.alarm = new Alarm(memberId, Alarm.NOSPACE);
         this.activeAlarms = activeAlarms;
-        
     }
 
     /**
@@ -164,7 +161,7 @@ public final class DiskSpaceMonitor {
         if (rejectingWrites && ++ticksWhileFull % RETRY_TICKS == 0) {
             retryCommit.run();
         }
-        
+
         if (!alarmPending) {
             return;
         }

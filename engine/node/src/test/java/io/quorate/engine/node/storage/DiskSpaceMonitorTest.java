@@ -21,10 +21,7 @@ class DiskSpaceMonitorTest {
 
     private final List<Alarm> activeAlarms = new ArrayList<>();
     private final List<CompletableFuture<Void>> alarmProposals = new ArrayList<>();
-    private final DiskSpaceMonitor monitor =
-            new DiskSpaceMonitor(
-                    7,
-                    () -> activeAlarms);
+    private final DiskSpaceMonitor monitor = new DiskSpaceMonitor(7, () -> activeAlarms);
 
     @Test
     void failedAlarmProposalIsRetried() {
@@ -60,9 +57,11 @@ class DiskSpaceMonitorTest {
     }
 
     private void tick() {
- monitor.tick(alarm -> {
-alarmProposals.add(new CompletableFuture<>());
-return alarmProposals.getLast();
-}, () -> {});
+        monitor.tick(
+                alarm -> {
+                    alarmProposals.add(new CompletableFuture<>());
+                    return alarmProposals.getLast();
+                },
+                () -> {});
     }
 }

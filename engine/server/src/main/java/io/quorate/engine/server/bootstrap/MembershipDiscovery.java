@@ -3,6 +3,7 @@ package io.quorate.engine.server.bootstrap;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.ConfigException;
@@ -46,7 +47,8 @@ public final class MembershipDiscovery {
                                 + " are found",
                         LogFields.of("discovery", selection.plugin()));
             }
-            return InitialMembership.of(config.get(NAME), peerUrls, config.get(INITIAL_CLUSTER_TOKEN));
+            return InitialMembership.of(
+                    config.get(NAME), peerUrls, config.get(INITIAL_CLUSTER_TOKEN));
         }
         try {
             DiscoveryProvider discovery = plugins.discovery(selection.plugin());
@@ -62,7 +64,8 @@ public final class MembershipDiscovery {
                             discovery,
                             "resolve the initial cluster",
                             () -> discovery.discover(env));
-            InitialMembership membership = InitialMembership.of(discoveredCluster, config.get(NAME));
+            InitialMembership membership =
+                    InitialMembership.of(discoveredCluster, config.get(NAME));
             membership.validate(peerUrls);
             return membership;
         } catch (DiscoveryException | IllegalArgumentException e) {

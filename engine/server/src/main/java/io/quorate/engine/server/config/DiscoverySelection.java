@@ -85,7 +85,8 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
         private Map<String, String> collectSettings(Configuration values) {
             Map<String, String> result = new HashMap<>();
             for (Setting<?> flag : settingFlags) {
-                if (values.isSet(flag)) result.put(settingName(flag.name()), settingValue(values, flag));
+                if (values.isSet(flag))
+                    result.put(settingName(flag.name()), settingValue(values, flag));
             }
             return result;
         }
@@ -184,7 +185,9 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
         String members = values.get(INITIAL_CLUSTER);
         if (NAME.isDefault(name) || !INITIAL_CLUSTER.isDefault(members)) return members;
         String memberName = name.isEmpty() ? NAME.defaultValue() : name;
-        return values.get(INITIAL_ADVERTISE_PEER_URLS).stream().map(url -> memberName + "=" + url).collect(Collectors.joining(","));
+        return values.get(INITIAL_ADVERTISE_PEER_URLS).stream()
+                .map(url -> memberName + "=" + url)
+                .collect(Collectors.joining(","));
     }
 
     /** Returns the static member list, or an empty string for other discovery plugins. */

@@ -70,7 +70,8 @@ import java.util.stream.Stream;
  */
 public record ServerConfig(Configuration settings, Launch launch) {
     /** etcd's defaults, for a member that an application embeds. */
-    public static final ServerConfig DEFAULT = new ServerConfig(Configuration.DEFAULT, Launch.EMBEDDED);
+    public static final ServerConfig DEFAULT =
+            new ServerConfig(Configuration.DEFAULT, Launch.EMBEDDED);
 
     /** Returns the value of a setting. */
     public <T> T get(Setting<T> setting) {
@@ -111,10 +112,14 @@ public record ServerConfig(Configuration settings, Launch launch) {
 
     /** Returns the URLs of all client listeners, whether gRPC, HTTP or both. */
     public List<MemberUrl> allClientListenUrls() {
-        return Stream.concat(get(LISTEN_CLIENT_URLS).stream(), get(LISTEN_CLIENT_HTTP_URLS).stream()).toList();
+        return Stream.concat(
+                        get(LISTEN_CLIENT_URLS).stream(), get(LISTEN_CLIENT_HTTP_URLS).stream())
+                .toList();
     }
 
-    /** Returns whether a member without data joins a running cluster instead of bootstrapping one. */
+    /**
+     * Returns whether a member without data joins a running cluster instead of bootstrapping one.
+     */
     public boolean joinsExistingCluster() {
         return get(INITIAL_CLUSTER_STATE).equals("existing");
     }
@@ -125,7 +130,13 @@ public record ServerConfig(Configuration settings, Launch launch) {
     }
 
     public Storage storage() {
-        return new Storage(get(STORAGE_LOG), get(STORAGE_STATE), get(STORAGE_SETTING).byPlugin(), get(PLUGINS_DIR), get(PLUGINS), get(STORAGE_DECORATOR));
+        return new Storage(
+                get(STORAGE_LOG),
+                get(STORAGE_STATE),
+                get(STORAGE_SETTING).byPlugin(),
+                get(PLUGINS_DIR),
+                get(PLUGINS),
+                get(STORAGE_DECORATOR));
     }
 
     /** Returns the protocol versions and cipher suites of client and peer connections. */
@@ -139,12 +150,35 @@ public record ServerConfig(Configuration settings, Launch launch) {
 
     /** Returns the certificates for client connections. */
     public TlsConfig clientTls() {
-        return new TlsConfig(get(CERT_FILE), get(KEY_FILE), get(CLIENT_CERT_FILE), get(CLIENT_KEY_FILE), get(TRUSTED_CA_FILE), get(CLIENT_CERT_AUTH), get(CLIENT_CRL_FILE), List.of(), get(CLIENT_CERT_ALLOWED_HOSTNAME), get(CLIENT_SKIP_SAN_VERIFICATION), false);
+        return new TlsConfig(
+                get(CERT_FILE),
+                get(KEY_FILE),
+                get(CLIENT_CERT_FILE),
+                get(CLIENT_KEY_FILE),
+                get(TRUSTED_CA_FILE),
+                get(CLIENT_CERT_AUTH),
+                get(CLIENT_CRL_FILE),
+                List.of(),
+                get(CLIENT_CERT_ALLOWED_HOSTNAME),
+                get(CLIENT_SKIP_SAN_VERIFICATION),
+                false);
     }
 
     /** Returns the certificates for peer connections. */
     public TlsConfig peerTls() {
-        var tls = new TlsConfig(get(PEER_CERT_FILE), get(PEER_KEY_FILE), get(PEER_CLIENT_CERT_FILE), get(PEER_CLIENT_KEY_FILE), get(PEER_TRUSTED_CA_FILE), get(PEER_CLIENT_CERT_AUTH), get(PEER_CRL_FILE), get(PEER_CERT_ALLOWED_CN), get(PEER_CERT_ALLOWED_HOSTNAME), get(PEER_SKIP_CLIENT_SAN_VERIFICATION), false);
+        var tls =
+                new TlsConfig(
+                        get(PEER_CERT_FILE),
+                        get(PEER_KEY_FILE),
+                        get(PEER_CLIENT_CERT_FILE),
+                        get(PEER_CLIENT_KEY_FILE),
+                        get(PEER_TRUSTED_CA_FILE),
+                        get(PEER_CLIENT_CERT_AUTH),
+                        get(PEER_CRL_FILE),
+                        get(PEER_CERT_ALLOWED_CN),
+                        get(PEER_CERT_ALLOWED_HOSTNAME),
+                        get(PEER_SKIP_CLIENT_SAN_VERIFICATION),
+                        false);
         // Without a dedicated CA, a peer's certificate must at least be valid for the discovery
         // domain.
         boolean verifyDomain = !get(DISCOVERY_SRV).isEmpty() && tls.trustedCa().isEmpty();
@@ -164,7 +198,12 @@ public record ServerConfig(Configuration settings, Launch launch) {
     public Optional<TracingConfig> tracing() {
         if (!get(ENABLE_DISTRIBUTED_TRACING)) return Optional.empty();
         try {
-            return Optional.of(new TracingConfig(get(DISTRIBUTED_TRACING_ADDRESS), get(DISTRIBUTED_TRACING_SERVICE_NAME), get(DISTRIBUTED_TRACING_INSTANCE_ID), get(DISTRIBUTED_TRACING_SAMPLING_RATE)));
+            return Optional.of(
+                    new TracingConfig(
+                            get(DISTRIBUTED_TRACING_ADDRESS),
+                            get(DISTRIBUTED_TRACING_SERVICE_NAME),
+                            get(DISTRIBUTED_TRACING_INSTANCE_ID),
+                            get(DISTRIBUTED_TRACING_SAMPLING_RATE)));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
@@ -179,12 +218,17 @@ public record ServerConfig(Configuration settings, Launch launch) {
      * @param memoryLimitBytes the limit on the process's memory for which the JVM was sized; 0 if
      *     there is none
      */
-    public record Launch(List<String> commandLine, Map<String, String> changedFlags, String productName, long memoryLimitBytes) {
+    public record Launch(
+            List<String> commandLine,
+            Map<String, String> changedFlags,
+            String productName,
+            long memoryLimitBytes) {
         /** The name of the standard distribution. */
         public static final String DEFAULT_PRODUCT_NAME = "Quorate";
 
         /** A member that has no command line. */
-        public static final Launch EMBEDDED = new Launch(List.of("etcd"), Map.of(), DEFAULT_PRODUCT_NAME, 0);
+        public static final Launch EMBEDDED =
+                new Launch(List.of("etcd"), Map.of(), DEFAULT_PRODUCT_NAME, 0);
 
         public Launch {
             commandLine = List.copyOf(commandLine);
@@ -238,5 +282,4 @@ public record ServerConfig(Configuration settings, Launch launch) {
             return log.equals(state) ? state : state + " (log: " + log + ")";
         }
     }
-
 }

@@ -20,8 +20,6 @@ public final class ServerLifecycle implements NodeListener {
     private final AtomicBoolean closing = new AtomicBoolean();
     private volatile LogSubscriber logSubscriber = LogSubscriber.NONE;
 
-    
-
     /** Sets the component that reads the applied entries. Call this before the node starts. */
     public void subscribe(LogSubscriber subscriber) {
         logSubscriber = subscriber;

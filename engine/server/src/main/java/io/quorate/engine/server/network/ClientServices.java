@@ -82,7 +82,8 @@ public final class ClientServices {
         this.services = V3Services.create(node, serviceSettings(), policies, tracer, metrics);
         this.hostNames = extensions.hostNames();
         this.originPolicy = new OriginPolicy(config.get(CORS), hostNames);
-        HttpHandler gatewayHandler = config.get(ENABLE_GRPC_GATEWAY) ? createGateway() : HttpHandler.NONE;
+        HttpHandler gatewayHandler =
+                config.get(ENABLE_GRPC_GATEWAY) ? createGateway() : HttpHandler.NONE;
         HttpHandler filteredGateway =
                 new FilteredHttpHandler(
                         gatewayHandler,
@@ -119,7 +120,7 @@ public final class ClientServices {
     /** Returns what the extension listeners share with the client listeners. */
     ServiceHostEnv serviceHostEnv(
             ServerTls tls, int maxConnections, CompletableFuture<Void> ready) {
-        
+
         return new ServiceHostEnv(
                 config.get(LISTEN_EXTENSION_URLS),
                 tls.client()
@@ -130,8 +131,7 @@ public final class ClientServices {
                 maxConnections,
                 maxMessageBytes(),
                 config.get(SERVICE_TIMEOUT),
-                new ServiceHostEnv.Origins(
-                        config.get(CORS), config.get(HOST_WHITELIST), hostNames),
+                new ServiceHostEnv.Origins(config.get(CORS), config.get(HOST_WHITELIST), hostNames),
                 services,
                 V3Services.authenticator(node, serviceSettings()),
                 policies.audit(),
@@ -144,11 +144,12 @@ public final class ClientServices {
         node.state().watches().close();
     }
 
-
     /** Returns the maximum size of a gRPC message. */
     int maxMessageBytes() {
         return (int)
-                Math.min(Integer.MAX_VALUE, (long) config.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES);
+                Math.min(
+                        Integer.MAX_VALUE,
+                        (long) config.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES);
     }
 
     private ServiceSettings serviceSettings() {
@@ -160,14 +161,20 @@ public final class ClientServices {
      * --client-cert-auth}.
      */
     private Function<X509Certificate, Optional<String>> certificateUserMapper() {
-        return config.get(CLIENT_CERT_AUTH)
-                ? CommonName::of
-                : certificate -> Optional.empty();
+        return config.get(CLIENT_CERT_AUTH) ? CommonName::of : certificate -> Optional.empty();
     }
 
     private Optional<DiscoveryHttpService> createDiscoveryService() {
         if (config.get(DISCOVERY_SERVICE_PATH).isEmpty()) return Optional.empty();
-        return Optional.of(new DiscoveryHttpService(new KvTokenStore(node), new TokenLimits(config.get(DISCOVERY_SERVICE_MAX_AGE), config.get(DISCOVERY_SERVICE_RATE)), config.get(DISCOVERY_SERVICE_PATH), config.get(DISCOVERY_SERVICE_URL), node.memory().responses()));
+        return Optional.of(
+                new DiscoveryHttpService(
+                        new KvTokenStore(node),
+                        new TokenLimits(
+                                config.get(DISCOVERY_SERVICE_MAX_AGE),
+                                config.get(DISCOVERY_SERVICE_RATE)),
+                        config.get(DISCOVERY_SERVICE_PATH),
+                        config.get(DISCOVERY_SERVICE_URL),
+                        node.memory().responses()));
     }
 
     private HttpHandler createGateway() {

@@ -53,21 +53,21 @@ public final class ExtensionListeners implements AutoCloseable {
                 OptionalModules.load(ServiceHost.class, "service-host", "--service-plugin");
         host = loadedHost;
         for (String name : config.get(SERVICE_PLUGIN).stream().sorted().toList()) {
-                    ServiceProvider provider = registry.service(name);
-                    Settings settings = new Settings("service " + name, config.get(SERVICE_SETTING).of(name));
-                    PluginCalls.run(
-                            "service",
-                            provider,
-                            "open its services",
-                            () -> {
-                                ServiceSet services =
-                                        Objects.requireNonNull(
-                                                provider.open(settings), "it returned null");
-                                loadedHost.add(name, services, config.get(SERVICE_TIMEOUT));
-                                settings.rejectUnknown();
-                                return services;
-});
-}
+            ServiceProvider provider = registry.service(name);
+            Settings settings =
+                    new Settings("service " + name, config.get(SERVICE_SETTING).of(name));
+            PluginCalls.run(
+                    "service",
+                    provider,
+                    "open its services",
+                    () -> {
+                        ServiceSet services =
+                                Objects.requireNonNull(provider.open(settings), "it returned null");
+                        loadedHost.add(name, services, config.get(SERVICE_TIMEOUT));
+                        settings.rejectUnknown();
+                        return services;
+                    });
+        }
     }
 
     /**

@@ -51,16 +51,18 @@ public final class HttpExtensions {
     }
 
     /**
-     * Returns, by extension name, true to require an extension and false to disable it. An extension
-     * is required only if its flag is set explicitly, because a custom build may omit an extension
-     * that is enabled by default.
+     * Returns, by extension name, true to require an extension and false to disable it. An
+     * extension is required only if its flag is set explicitly, because a custom build may omit an
+     * extension that is enabled by default.
      */
     private Map<String, Boolean> explicitChoices() {
         Map<String, Boolean> enabledByName = new TreeMap<>();
-        Map.of("console", ENABLE_CONSOLE, "v2", ENABLE_V2).forEach((name, setting) -> {
-            boolean isEnabled = config.get(setting);
-            if (!isEnabled || config.settings().isSet(setting)) enabledByName.put(name, isEnabled);
-        });
+        Map.of("console", ENABLE_CONSOLE, "v2", ENABLE_V2)
+                .forEach((name, setting) -> {
+                    boolean isEnabled = config.get(setting);
+                    if (!isEnabled || config.settings().isSet(setting))
+                        enabledByName.put(name, isEnabled);
+                });
         return enabledByName;
     }
 

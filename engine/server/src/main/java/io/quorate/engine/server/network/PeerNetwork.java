@@ -140,7 +140,6 @@ public final class PeerNetwork implements TransportFactory {
         return openedTransport;
     }
 
-
     /** Sets the node that has opened the transport. */
     public void nodeStarted(Node startedNode) {
         node = startedNode;
@@ -154,7 +153,8 @@ public final class PeerNetwork implements TransportFactory {
     private boolean admitsUnknownPeer(long memberId) {
         Node startedNode = node;
         return startedNode != null
-                && (startedNode.leader() == 0 || startedNode.state().membership().isRemoved(memberId));
+                && (startedNode.leader() == 0
+                        || startedNode.state().membership().isRemoved(memberId));
     }
 
     @Override

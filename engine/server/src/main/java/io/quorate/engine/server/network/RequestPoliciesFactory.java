@@ -49,7 +49,7 @@ public final class RequestPoliciesFactory {
             MetricRegistry metrics) {
         List<RequestLimit> limits = config.requestLimits();
         Map<String, AuditListener> listeners = new LinkedHashMap<>();
-        
+
         // Open the plugin first, so that its errors are reported before a file is created.
         String plugin = config.get(AUDIT_PLUGIN);
         if (!plugin.isEmpty()) listeners.put(plugin, openPlugin(plugin, config, plugins));
@@ -68,7 +68,8 @@ public final class RequestPoliciesFactory {
                         : Optional.of(new RequestLimiter(limits, metrics)));
     }
 
-    private static AuditListener openPlugin(String name, ServerConfig config, PluginRegistry plugins) {
+    private static AuditListener openPlugin(
+            String name, ServerConfig config, PluginRegistry plugins) {
         AuditProvider provider = plugins.audit(name);
         Settings settings = new Settings("audit " + name, config.get(AUDIT_SETTING).of(name));
         return PluginCalls.run(
@@ -84,7 +85,8 @@ public final class RequestPoliciesFactory {
 
     private static AuditListener openFile(Path path, ServerConfig config) {
         try {
-            return new FileAuditListener(path, config.get(AUDIT_LOG_ROTATION_CONFIG_JSON), InstantSource.system());
+            return new FileAuditListener(
+                    path, config.get(AUDIT_LOG_ROTATION_CONFIG_JSON), InstantSource.system());
         } catch (IOException e) {
             throw new ConfigException(
                     "cannot write the audit log "

@@ -6,6 +6,7 @@ import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_UR
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -57,7 +58,7 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
      *     certificate
      */
     public static ServerTls of(ServerConfig config) {
-        
+
         ListenerGroup peerListeners =
                 new ListenerGroup(
                         "peer",
@@ -96,7 +97,8 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
                                 + " with HTTPS scheme");
             }
         }
-        if (config.get(LISTEN_METRICS_URLS).stream().anyMatch(MemberUrl::isSecure) && client.isEmpty()) {
+        if (config.get(LISTEN_METRICS_URLS).stream().anyMatch(MemberUrl::isSecure)
+                && client.isEmpty()) {
             throw new ConfigException(
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics"
                             + " secure url");

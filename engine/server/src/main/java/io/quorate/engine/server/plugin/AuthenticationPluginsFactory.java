@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESS
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.ConfigException;
@@ -35,7 +36,7 @@ public final class AuthenticationPluginsFactory {
     public static Optional<AuthenticationPlugins> open(
             ServerConfig config, PluginRegistry registry, MemoryBudget memory) {
         if (config.get(AUTHENTICATION_PLUGIN).isEmpty()) return Optional.empty();
-        
+
         String transport = config.get(TRANSPORT);
         if (registry.transport(transport).supportsEtcdPeers()) {
             throw new ConfigException(

@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.ConfigException;
@@ -33,13 +34,16 @@ public final class ContinuousBackupFactory {
      * @throws ConfigException if the URL or a setting is invalid, the URL is in the data directory,
      *     a plugin is missing, or the member's storage decorator does not support backups
      */
-    public static Optional<ContinuousBackup> open(ServerConfig config,
+    public static Optional<ContinuousBackup> open(
+            ServerConfig config,
             PluginRegistry plugins,
             MemoryBudget memory,
             MetricRegistry metrics) {
         String url = config.get(BACKUP_URL);
         if (url.isEmpty()) return Optional.empty();
-        var policy = new BackupPolicy(config.get(BACKUP_SNAPSHOT_INTERVAL), config.get(BACKUP_RETENTION));
+        var policy =
+                new BackupPolicy(
+                        config.get(BACKUP_SNAPSHOT_INTERVAL), config.get(BACKUP_RETENTION));
         ServerConfig.Storage storage = config.storage();
         Optional<BackupDecorator> decorator =
                 Optional.of(StorageName.of(storage, Part.LOG))
@@ -47,7 +51,8 @@ public final class ContinuousBackupFactory {
                         .map(name ->
                                 BackupPlugins.decorator(
                                         plugins, name.decorator(), storage.settings()));
-        BackupStore store = BackupPlugins.openStore(plugins, url, config.get(BACKUP_SETTING).byPlugin());
+        BackupStore store =
+                BackupPlugins.openStore(plugins, url, config.get(BACKUP_SETTING).byPlugin());
         try {
             BackupLocation.requireOutside(
                     BackupPlugins.parseUrl(url),

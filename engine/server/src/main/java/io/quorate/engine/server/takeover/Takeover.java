@@ -2,6 +2,7 @@ package io.quorate.engine.server.takeover;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -193,9 +194,11 @@ public final class Takeover {
 
     private String restoreAdvice() {
         String members = config.discovery().initialCluster();
-        String peerUrls = String.join(",", MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)));
+        String peerUrls =
+                String.join(",", MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)));
         String flags =
-                members.isEmpty() || members.equals(ClusteringSettings.INITIAL_CLUSTER.defaultValue())
+                members.isEmpty()
+                                || members.equals(ClusteringSettings.INITIAL_CLUSTER.defaultValue())
                         ? ""
                         : " --name %s --initial-cluster %s --initial-advertise-peer-urls %s"
                                 .formatted(config.get(NAME), members, peerUrls);

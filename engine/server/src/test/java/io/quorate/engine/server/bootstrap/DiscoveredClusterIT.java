@@ -1,6 +1,7 @@
 package io.quorate.engine.server.bootstrap;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -104,7 +105,9 @@ final class DiscoveredClusterIT extends ClusterTestBase {
     }
 
     private ServerConfig config(String name, Bootstrap bootstrap) {
-return TestConfigs.withDiscovery(config(name, name, false), bootstrap.plugin, bootstrap.settings).with(INITIAL_CLUSTER_TOKEN, bootstrap.token);
+        return TestConfigs.withDiscovery(
+                        config(name, name, false), bootstrap.plugin, bootstrap.settings)
+                .with(INITIAL_CLUSTER_TOKEN, bootstrap.token);
     }
 
     private void assertOneCluster(List<EtcdServer> servers) throws Exception {

@@ -2,6 +2,7 @@ package io.quorate.engine.server.bootstrap;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -81,6 +82,11 @@ class DiscoveryPluginTest {
     }
 
     private ServerConfig config(String pluginsDirName, Map<String, String> settings) {
-return TestConfigs.withDiscovery(TestConfigs.singleMember(directory.resolve("data"), "file"), "acme", settings).with(INITIAL_ADVERTISE_PEER_URLS, PEER_URL).with(PLUGINS_DIR, directory.resolve(pluginsDirName));
+        return TestConfigs.withDiscovery(
+                        TestConfigs.singleMember(directory.resolve("data"), "file"),
+                        "acme",
+                        settings)
+                .with(INITIAL_ADVERTISE_PEER_URLS, PEER_URL)
+                .with(PLUGINS_DIR, directory.resolve(pluginsDirName));
     }
 }

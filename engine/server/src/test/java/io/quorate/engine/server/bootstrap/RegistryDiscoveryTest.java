@@ -1,6 +1,7 @@
 package io.quorate.engine.server.bootstrap;
 
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -47,7 +48,8 @@ class RegistryDiscoveryTest extends DiscoveryContract {
     static void startDiscoveryService() throws Exception {
         service =
                 EtcdServer.start(
-                        TestConfigs.singleMember(directory, "memory").with(DISCOVERY_SERVICE_PATH, "/registry"));
+                        TestConfigs.singleMember(directory, "memory")
+                                .with(DISCOVERY_SERVICE_PATH, "/registry"));
         service.ready().get(60, TimeUnit.SECONDS);
     }
 

@@ -40,9 +40,7 @@ class TokenDiscoveryTest extends DiscoveryContract {
 
     @BeforeAll
     static void startDiscoveryService() throws Exception {
-        service =
-                EtcdServer.start(
-                        TestConfigs.singleMember(directory, "memory"));
+        service = EtcdServer.start(TestConfigs.singleMember(directory, "memory"));
         service.ready().get(60, TimeUnit.SECONDS);
         client = Client.connect(ClientConfig.of(service.clientUrls().getFirst().text()));
     }

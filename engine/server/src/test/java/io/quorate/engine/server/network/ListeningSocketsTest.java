@@ -6,6 +6,7 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_HTTP_
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -50,7 +51,13 @@ final class ListeningSocketsTest {
         List<MemberUrl> urls = Stream.generate(ListeningSocketsTest::freeUrl).limit(4).toList();
         Set<Integer> portsBeforeStart = listeningPorts();
         ServerConfig config =
-                TestConfigs.singleMember(directory, "memory").with(LISTEN_PEER_URLS, urls.get(0)).with(LISTEN_CLIENT_URLS, urls.get(1)).with(LISTEN_CLIENT_HTTP_URLS, urls.get(2)).with(LISTEN_METRICS_URLS, urls.get(3)).with(INITIAL_ADVERTISE_PEER_URLS, urls.get(0)).with(ADVERTISE_CLIENT_URLS, urls.get(1));
+                TestConfigs.singleMember(directory, "memory")
+                        .with(LISTEN_PEER_URLS, urls.get(0))
+                        .with(LISTEN_CLIENT_URLS, urls.get(1))
+                        .with(LISTEN_CLIENT_HTTP_URLS, urls.get(2))
+                        .with(LISTEN_METRICS_URLS, urls.get(3))
+                        .with(INITIAL_ADVERTISE_PEER_URLS, urls.get(0))
+                        .with(ADVERTISE_CLIENT_URLS, urls.get(1));
         try (EtcdServer server = EtcdServer.start(config)) {
             server.ready().get(60, TimeUnit.SECONDS);
             String membersJson = httpGet(urls.get(0), "/members");

@@ -7,6 +7,7 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -55,7 +56,6 @@ import javax.net.ssl.SSLSocket;
 @Timeout(180)
 @Tag("ci")
 final class ServerTlsIT {
-    
 
     @TempDir Path directory;
 
@@ -205,8 +205,7 @@ final class ServerTlsIT {
     }
 
     private EtcdServer start(String name, boolean joinExisting, String transport) {
-        EtcdServer server =
-                EtcdServer.start(config(name, joinExisting, transport, "https", true));
+        EtcdServer server = EtcdServer.start(config(name, joinExisting, transport, "https", true));
         servers.add(server);
         return server;
     }
@@ -239,7 +238,17 @@ final class ServerTlsIT {
             String transport,
             String clientUrlsOrScheme,
             boolean autoTls) {
-String clientUrls = clientUrlsOrScheme.contains(":") ? clientUrlsOrScheme : clientUrlsOrScheme + "://127.0.0.1:0";
-return TestConfigs.member(name, directory.resolve(name), peerUrlsByName).with(LISTEN_CLIENT_URLS, clientUrls).with(ADVERTISE_CLIENT_URLS, clientUrls).with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new").with(TRANSPORT, transport).with(STRICT_RECONFIG_CHECK, false).with(AUTO_TLS, autoTls).with(PEER_AUTO_TLS, autoTls);
+        String clientUrls =
+                clientUrlsOrScheme.contains(":")
+                        ? clientUrlsOrScheme
+                        : clientUrlsOrScheme + "://127.0.0.1:0";
+        return TestConfigs.member(name, directory.resolve(name), peerUrlsByName)
+                .with(LISTEN_CLIENT_URLS, clientUrls)
+                .with(ADVERTISE_CLIENT_URLS, clientUrls)
+                .with(INITIAL_CLUSTER_STATE, joinExisting ? "existing" : "new")
+                .with(TRANSPORT, transport)
+                .with(STRICT_RECONFIG_CHECK, false)
+                .with(AUTO_TLS, autoTls)
+                .with(PEER_AUTO_TLS, autoTls);
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.engine.server.network;
 
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -77,7 +78,10 @@ final class UnixPeersIT extends ClusterTestBase {
     }
 
     private EtcdServer startAndAwaitReady(String name, boolean joinExisting) throws Exception {
-        EtcdServer server = start(config(name, name, joinExisting).with(PEER_AUTO_TLS, peerUrlsByName.get(name).isSecure()));
+        EtcdServer server =
+                start(
+                        config(name, name, joinExisting)
+                                .with(PEER_AUTO_TLS, peerUrlsByName.get(name).isSecure()));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

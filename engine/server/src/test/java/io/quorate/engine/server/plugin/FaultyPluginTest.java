@@ -1,6 +1,7 @@
 package io.quorate.engine.server.plugin;
 
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -155,7 +156,9 @@ class FaultyPluginTest {
     }
 
     private ServerConfig config(Storage storage, String transport) {
-return TestConfigs.withStorage(TestConfigs.singleMember(directory.resolve("data"), "file"), storage).with(TRANSPORT, transport);
+        return TestConfigs.withStorage(
+                        TestConfigs.singleMember(directory.resolve("data"), "file"), storage)
+                .with(TRANSPORT, transport);
     }
 
     private static String startError(ServerConfig config) {

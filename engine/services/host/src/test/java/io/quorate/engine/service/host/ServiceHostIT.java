@@ -15,6 +15,7 @@ import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -152,9 +153,25 @@ class ServiceHostIT {
 
     private static ServerConfig config(
             Path directory, int extensionPort, Map<String, String> settings, Duration timeout) {
-ServerConfig config = ServerConfig.DEFAULT.with(NAME, "a").with(DATA_DIR, directory.resolve("data")).with(LISTEN_PEER_URLS, "http://127.0.0.1:0").with(LISTEN_CLIENT_URLS, "http://127.0.0.1:0").with(INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:2380").with(ADVERTISE_CLIENT_URLS, "http://127.0.0.1:2380").with(STORAGE_LOG, "memory").with(STORAGE_STATE, "memory").with(HOST_WHITELIST, "").with(ENABLE_GRPC_GATEWAY, false).with(BCRYPT_COST, 4).with(SERVICE_PLUGIN, "probe").with(SERVICE_TIMEOUT, GoDurations.format(timeout)).with(LISTEN_EXTENSION_URLS, "http://127.0.0.1:" + extensionPort);
-for (var setting : settings.entrySet()) config = config.with(SERVICE_SETTING, "probe." + setting);
-return config;
+        ServerConfig config =
+                ServerConfig.DEFAULT
+                        .with(NAME, "a")
+                        .with(DATA_DIR, directory.resolve("data"))
+                        .with(LISTEN_PEER_URLS, "http://127.0.0.1:0")
+                        .with(LISTEN_CLIENT_URLS, "http://127.0.0.1:0")
+                        .with(INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:2380")
+                        .with(ADVERTISE_CLIENT_URLS, "http://127.0.0.1:2380")
+                        .with(STORAGE_LOG, "memory")
+                        .with(STORAGE_STATE, "memory")
+                        .with(HOST_WHITELIST, "")
+                        .with(ENABLE_GRPC_GATEWAY, false)
+                        .with(BCRYPT_COST, 4)
+                        .with(SERVICE_PLUGIN, "probe")
+                        .with(SERVICE_TIMEOUT, GoDurations.format(timeout))
+                        .with(LISTEN_EXTENSION_URLS, "http://127.0.0.1:" + extensionPort);
+        for (var setting : settings.entrySet())
+            config = config.with(SERVICE_SETTING, "probe." + setting);
+        return config;
     }
 
     @AfterAll

@@ -105,8 +105,12 @@ public final class V3Services {
                                 node::expectsLeader,
                                 metrics),
                         new MetricsInterceptor(
-                                services, settings.get(METRICS).equals("extensive"), metrics, clock),
-                        new SlowRequestInterceptor(settings.get(WARNING_UNARY_REQUEST_DURATION), clock, LOG)));
+                                services,
+                                settings.get(METRICS).equals("extensive"),
+                                metrics,
+                                clock),
+                        new SlowRequestInterceptor(
+                                settings.get(WARNING_UNARY_REQUEST_DURATION), clock, LOG)));
         tracer.ifPresent(present -> chain.add(new TracingInterceptor(present)));
         return services.stream()
                 .map(service -> ServerInterceptors.intercept(service, chain))

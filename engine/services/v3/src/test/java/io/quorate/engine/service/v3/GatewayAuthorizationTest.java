@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3;
 
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -101,8 +102,7 @@ final class GatewayAuthorizationTest {
                     ElectionGrpc.getServiceDescriptor());
 
     private final TestServer server =
-            new TestServer(
-                    ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+            new TestServer(ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
     private final GrpcGateway gateway =
             new GrpcGateway(
                     server.services,

@@ -8,6 +8,7 @@ import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.metrics.MetricRegistry;
@@ -149,12 +150,24 @@ final class Machine {
         SimulationSettings settings = cluster.settings();
         List<String> urls = List.of(peerUrl(name));
         boolean isFirstStart = FirstStartValidator.isFirstStart(log, store.applied());
-        Configuration values = Configuration.DEFAULT.with(NAME, name).with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379").with(INITIAL_CLUSTER_TOKEN, "simulation").with(SNAPSHOT_COUNT, settings.snapshotCount()).with(SNAPSHOT_CATCHUP_ENTRIES, settings.catchUpEntries()).with(PRE_VOTE, settings.preVote()).with(STRICT_RECONFIG_CHECK, settings.strictReconfigCheck()).with(MAX_LEARNERS, 2);
-        NodeConfig config = NodeConfig.of(values, urls, isFirstStart ? settings.initialCluster() : Map.of(name, urls));
+        Configuration values =
+                Configuration.DEFAULT
+                        .with(NAME, name)
+                        .with(ADVERTISE_CLIENT_URLS, "http://client-of-" + name + ":2379")
+                        .with(INITIAL_CLUSTER_TOKEN, "simulation")
+                        .with(SNAPSHOT_COUNT, settings.snapshotCount())
+                        .with(SNAPSHOT_CATCHUP_ENTRIES, settings.catchUpEntries())
+                        .with(PRE_VOTE, settings.preVote())
+                        .with(STRICT_RECONFIG_CHECK, settings.strictReconfigCheck())
+                        .with(MAX_LEARNERS, 2);
+        NodeConfig config =
+                NodeConfig.of(
+                        values,
+                        urls,
+                        isFirstStart ? settings.initialCluster() : Map.of(name, urls));
         var cluster =
                 new ClusterEnvironment(
                         Optional.of(new SimulatedTransportFactory()),
-                        
                         isFirstStart ? checkFirstStart(log, urls) : Optional.empty(),
                         disk);
         return Node.start(config, cluster, log, store, metrics, listener, runtime);

@@ -13,9 +13,11 @@ import java.util.function.Function;
  * @param values the member's settings
  * @param certificateUser maps a verified client certificate to a user name, if it identifies one
  */
-public record ServiceSettings(Configuration values, Function<X509Certificate, Optional<String>> certificateUser) {
+public record ServiceSettings(
+        Configuration values, Function<X509Certificate, Optional<String>> certificateUser) {
     /** etcd's defaults, without certificate authentication. */
-    public static final ServiceSettings DEFAULT = new ServiceSettings(Configuration.DEFAULT, _ -> Optional.empty());
+    public static final ServiceSettings DEFAULT =
+            new ServiceSettings(Configuration.DEFAULT, _ -> Optional.empty());
 
     /** Returns the value of a setting. */
     public <T> T get(Setting<T> setting) {

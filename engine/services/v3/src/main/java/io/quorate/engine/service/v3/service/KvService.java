@@ -173,7 +173,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     /** Executes a transaction. A read-only transaction bypasses the Raft log. */
     private Object respondToTxn(TxnRequest request, StreamObserver<?> observer) {
         var txn = new Command.Txn(request);
- EnumValidator.check(txn);
+        EnumValidator.check(txn);
         RequestValidator.check(txn, settings.get(MAX_TXN_OPS));
         if (!RequestValidator.isReadOnly(txn)) {
             return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));

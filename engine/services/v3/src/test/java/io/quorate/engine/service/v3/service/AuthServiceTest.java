@@ -5,6 +5,7 @@ import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.put;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -77,8 +78,7 @@ class AuthServiceTest {
     private static final String OLD_AUTH_REVISION = "etcdserver: revision of auth store is old";
 
     private final TestServer server =
-            new TestServer(
-                    ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+            new TestServer(ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
     private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 

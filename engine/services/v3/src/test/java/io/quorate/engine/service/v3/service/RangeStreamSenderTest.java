@@ -6,6 +6,7 @@ import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
 import static io.quorate.engine.service.v3.TestRequests.getAll;
 import static io.quorate.engine.service.v3.TestRequests.put;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -40,8 +41,7 @@ class RangeStreamSenderTest {
     private static final int KEY_COUNT = 100;
 
     private final TestServer server =
-            new TestServer(
-                    ServiceSettings.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
+            new TestServer(ServiceSettings.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
 
     @AfterEach
     void stop() {

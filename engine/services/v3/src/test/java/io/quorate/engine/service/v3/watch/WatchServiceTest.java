@@ -7,6 +7,7 @@ import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
 import static io.quorate.engine.service.v3.WatchClient.keyRequest;
 import static io.quorate.engine.service.v3.WatchClient.rangeRequest;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -61,7 +62,9 @@ class WatchServiceTest {
 
     private final TestServer server =
             new TestServer(
-                    ServiceSettings.DEFAULT.with(MemberSettings.MAX_REQUEST_BYTES, MAX_REQUEST_BYTES).with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms"));
+                    ServiceSettings.DEFAULT
+                            .with(MemberSettings.MAX_REQUEST_BYTES, MAX_REQUEST_BYTES)
+                            .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms"));
     private final WatchHub hub = server.node.state().watches();
     private final Optional<NativeGrpcServer> nativeServer;
     private final ManagedChannel channel;
