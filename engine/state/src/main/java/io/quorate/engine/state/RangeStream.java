@@ -31,7 +31,6 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
     private static final long INITIAL_CHUNK_LIMIT = 10;
 
     private static final long MAX_CHUNK_BYTES = 64 << 20;
-    private static final long SORT_BUFFER_BYTES = 64 << 10;
 
     private final KvReader kv;
     private final RangeQuery query;
@@ -85,15 +84,14 @@ public final class RangeStream implements Iterator<RangeStream.Chunk> {
             DeferredRange range = Objects.requireNonNull(result.deferred()).withOffset(offset);
             try (PinnedReader reader = kv.openReader(range.revision(), KvReader.NEVER_CANCELED)) {
                 RangeScan scan = RangeScan.of(reader, range);
-                RangeCursor cursor = new RangeCursor(scan, SORT_BUFFER_BYTES);
-                long bytes = cursor.encodedBytes();
+                long bytes = scan.encodedBytes();
                 if (bytes > MAX_CHUNK_BYTES && scan.size() > 1) {
                     chunkLimit = scan.size() / 2;
                     continue;
                 }
                 remainingLimit -= scan.size();
                 if (!scan.more() || remainingLimit == 0) return lastChunk(range, scan.more());
-                resumeAfter(cursor.lastKey(), scan.size());
+                resumeAfter(new RangeCursor(scan).skipToLastKey(), scan.size());
                 chunkLimit = nextChunkLimit(bytes);
                 return new Chunk(new RangeResult(0, List.of(), false, 0, range), false);
             }

@@ -16,4 +16,16 @@ public record KeyValue(
         long modRevision,
         long version,
         byte[] value,
-        long lease) {}
+        long lease) {
+    /** Returns this key-value as a message that shares its arrays. */
+    public io.quorate.api.proto.mvcc.KeyValue toMessage() {
+        return io.quorate.api.proto.mvcc.KeyValue.newBuilder()
+                .setKey(ZeroCopyBytes.of(key))
+                .setCreateRevision(createRevision)
+                .setModRevision(modRevision)
+                .setVersion(version)
+                .setValue(ZeroCopyBytes.of(value))
+                .setLease(lease)
+                .build();
+    }
+}

@@ -22,8 +22,6 @@ import java.util.function.Supplier;
  * request has been canceled.
  */
 public final class PinnedReader implements AutoCloseable {
-    private static final long LOAD_SORT_BUFFER_BYTES = 1 << 20;
-
     private final RevisionPins.Pin pin;
     private final StateStore store;
     private final Supplier<IndexSnapshot> snapshot;
@@ -72,12 +70,12 @@ public final class PinnedReader implements AutoCloseable {
     public RangeResult load(RangeResult result) {
         if (result.deferred() == null) return result;
         RangeScan scan = RangeScan.of(this, result.deferred());
-        List<KeyValue> kvs = new RangeCursor(scan, LOAD_SORT_BUFFER_BYTES).toList();
+        List<KeyValue> kvs = new RangeCursor(scan).toList();
         return new RangeResult(result.revision(), kvs, scan.more(), result.count());
     }
 
     private RangeCursor open(DeferredRange range) {
-        return new RangeCursor(RangeScan.of(this, range), LOAD_SORT_BUFFER_BYTES);
+        return new RangeCursor(RangeScan.of(this, range));
     }
 
     /** Runs a short read on the current index. Its outcome is valid only if this returns. */

@@ -40,6 +40,8 @@ public final class RangeScan {
     private int maxKeyBytes;
     private int maxRecordBytes;
     private long encodedBytes;
+    private long maxItemBytes;
+    private long allItemBytes;
 
     private RangeScan(PinnedReader reader, DeferredRange range) {
         this.reader = reader;
@@ -61,7 +63,11 @@ public final class RangeScan {
             maxKeyBytes = Math.max(maxKeyBytes, entry.key.length);
             maxRecordBytes = Math.max(maxRecordBytes, entry.recordBytes());
         }
-        return query.needsSort() || !more();
+        if (!query.needsSort()) return !more();
+        long itemBytes = RangeSorter.itemBytes(entry, sortsByValue());
+        maxItemBytes = Math.max(maxItemBytes, itemBytes);
+        allItemBytes += itemBytes;
+        return true;
     }
 
     /** Returns the number of key-values in the result. */
@@ -72,6 +78,30 @@ public final class RangeScan {
     /** Returns whether the limit truncates the result. */
     public boolean more() {
         return query().limit() > 0 && matches > query().limit();
+    }
+
+    /** Returns the memory for sorting the result, or 0 if it is in index order. */
+    public long sortBytes() {
+        // The heap exceeds the result by one item, and the scan holds one more key and record.
+        return Math.min(allItemBytes, (size() + 1L) * maxItemBytes) + maxItemBytes;
+    }
+
+    /** Returns the memory that a {@link RangeCursor} needs for the largest key-value. */
+    public long cursorBytes() {
+        return (query().keysOnly() ? maxKeyBytes : maxRecordBytes) + 2L * maxKeyBytes;
+    }
+
+    /** Returns whether {@link #encodedBytes} has to sort, to find the keys within the limit. */
+    public boolean sortsToMeasure() {
+        return query().needsSort() && more();
+    }
+
+    /** Returns the size of the result as a repeated protobuf field. */
+    public long encodedBytes() {
+        if (!sortsToMeasure()) return encodedBytes;
+        return RangeSorter.sort(this).stream()
+                .mapToLong(item -> KeyValueCodec.fieldSize(item.elementBytes()))
+                .sum();
     }
 
     public PinnedReader reader() {
@@ -103,11 +133,6 @@ public final class RangeScan {
 
     int maxRecordBytes() {
         return maxRecordBytes;
-    }
-
-    /** Returns the size of the first {@link #size} matches as a repeated protobuf field. */
-    long encodedBytes() {
-        return encodedBytes;
     }
 
     /** Returns what the response contains for a key: a {@code mvccpb.KeyValue}, or just the key. */

@@ -82,6 +82,12 @@ public final class KeyValueCodec {
         return record;
     }
 
+    /** Encodes a key-value as its record. */
+    public static byte[] encode(KeyValue kv) {
+        return encode(
+                kv.key(), kv.createRevision(), kv.modRevision(), kv.version(), kv.value(), kv.lease());
+    }
+
     /** Encodes a tombstone, which contains only the key. */
     public static byte[] encodeTombstone(byte[] key) {
         return encode(key, 0, 0, 0, EMPTY, 0);

@@ -46,7 +46,7 @@ class DeferredRangeTest {
 
     @ParameterizedTest
     @EnumSource(names = "UNRECOGNIZED", mode = EnumSource.Mode.EXCLUDE)
-    void smallBuffersAndTrimmingDoNotChangeTheResult(SortTarget target) {
+    void smallPagesAndTrimmingDoNotChangeTheResult(SortTarget target) {
         for (int i = 0; i < 150; i++) {
             int key = random.nextInt(80);
             String value =
@@ -139,8 +139,9 @@ class DeferredRangeTest {
     }
 
     private byte[] readInPieces(PinnedReader reader, DeferredRange range) {
-        RangeCursor cursor = new RangeCursor(RangeScan.of(reader, range), 1000);
-        ByteBuffer bytes = ByteBuffer.allocate((int) cursor.encodedBytes());
+        RangeScan scan = RangeScan.of(reader, range);
+        RangeCursor cursor = new RangeCursor(scan);
+        ByteBuffer bytes = ByteBuffer.allocate((int) scan.encodedBytes());
         while (bytes.position() < bytes.capacity()) {
             int length = 1 + random.nextInt(random.nextBoolean() ? 3 : 1000);
             cursor.read(FIELD, bytes.limit(Math.min(bytes.capacity(), bytes.position() + length)));

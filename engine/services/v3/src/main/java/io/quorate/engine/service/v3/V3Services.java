@@ -155,7 +155,7 @@ public final class V3Services {
         Responses responses = new Responses(node);
         ResponseStreamer streamer =
                 new ResponseStreamer(
-                        node.state(), responses, node.memory().responses(), System::nanoTime);
+                        node.state(), responses, node.memory().responses());
         LockQueue lockQueue = new LockQueue(node, authenticator, settings.get(MAX_TXN_OPS));
         return List.of(
                 StreamedResponse.allowIn(

@@ -168,12 +168,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
         byte[] prefix = LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName()));
-        LockQueue.respondWithUnknownOnError(
+        UnaryCalls.stream(
                 observer,
-                () ->
+                LockQueue.withUnknownOnError(() ->
                         KvReader.retryIfPinLost(
                                 () -> lockQueue.deferHead(prefix),
-                                head -> streamLeader(head, observer)));
+                                head -> streamLeader(head, observer))));
     }
 
     private StreamedResponse streamLeader(RangeResult head, StreamObserver<?> observer) {
@@ -191,7 +191,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private LeaderResponse leader(long revision, KeyValue kv) {
         return LeaderResponse.newBuilder()
                 .setHeader(responses.header(revision))
-                .setKv(Responses.keyValue(kv))
+                .setKv(kv.toMessage())
                 .build();
     }
 

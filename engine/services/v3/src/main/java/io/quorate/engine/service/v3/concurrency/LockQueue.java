@@ -356,16 +356,19 @@ public final class LockQueue {
      * Lock and Election services are clients of the KV and Lease services and do not preserve the
      * status code.
      */
-    static void respondWithUnknownOnError(StreamObserver<?> observer, Supplier<?> handler) {
-        UnaryCalls.respondOrStream(
-                observer,
-                () -> {
-                    try {
-                        return handler.get();
-                    } catch (RuntimeException failure) {
-                        throw toStatus(failure).asRuntimeException();
-                    }
-                });
+    static <T> void respondWithUnknownOnError(StreamObserver<T> observer, Supplier<T> handler) {
+        UnaryCalls.respond(observer, withUnknownOnError(handler));
+    }
+
+    /** Returns a handler that reports errors as {@link #respondWithUnknownOnError} does. */
+    static <T> Supplier<T> withUnknownOnError(Supplier<T> handler) {
+        return () -> {
+            try {
+                return handler.get();
+            } catch (RuntimeException failure) {
+                throw toStatus(failure).asRuntimeException();
+            }
+        };
     }
 
     static Status toStatus(RuntimeException failure) {

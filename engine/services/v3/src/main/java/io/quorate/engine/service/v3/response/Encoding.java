@@ -2,56 +2,91 @@ package io.quorate.engine.service.v3.response;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.UnsafeByteOperations;
-
-import io.quorate.engine.state.mvcc.RangeScan;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.KeyValueCodec;
-
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The wire format of a protobuf message, as a sequence of literal bytes and ranges that have yet to
- * be read. Fields are added in the order of their numbers, which must be 1 to 15. Not thread-safe.
+ * The wire format of a protobuf message, as a sequence of parts whose sizes are known, but which
+ * may have yet to be read. Fields are added in the order of their numbers, which must be 1 to 15.
+ * Not thread-safe.
  */
-final class Encoding {
-    private final List<Part> parts = new ArrayList<>(3);
+public final class Encoding {
+    /** Consecutive fields of a message, which are read once, in pages. Not thread-safe. */
+    public interface Part {
+        /** Returns the encoded size in bytes. */
+        long size();
+
+        /** Returns whether the content is in memory, so that reading does not block. */
+        boolean isResident();
+
+        /**
+         * Fills a page with the next bytes.
+         *
+         * @param offset the number of bytes that have been read
+         * @param page no larger than the rest of the part
+         */
+        void read(int offset, ByteBuffer page);
+
+        /** Releases what the part holds between pages. Idempotent. */
+        default void close() {}
+    }
+
+    private record Literal(ByteString bytes) implements Part {
+        @Override
+        public long size() {
+            return bytes.size();
+        }
+
+        @Override
+        public boolean isResident() {
+            return true;
+        }
+
+        @Override
+        public void read(int offset, ByteBuffer page) {
+            bytes.substring(offset, offset + page.remaining()).copyTo(page);
+        }
+    }
+
+    private final List<Part> parts = new ArrayList<>(4);
     private long size;
+    private boolean resident = true;
 
     /** Appends the fields that are set in a message. */
-    Encoding add(MessageLite fields) {
+    public Encoding add(MessageLite fields) {
         return add(fields.toByteString());
     }
 
-    Encoding add(ByteString bytes) {
-        if (!bytes.isEmpty()) addPart(new Literal(bytes));
-        size += bytes.size();
+    /** Appends a part. */
+    public Encoding add(Part part) {
+        if (part.size() == 0) return this;
+        parts.add(part);
+        size += part.size();
+        resident &= part.isResident();
         return this;
     }
 
-    /** Appends a range as a repeated field with the given total size. */
-    Encoding addRange(int fieldNumber, RangeScan scan, long encodedBytes) {
-        if (encodedBytes > 0) addPart(new Range(fieldNumber, scan, encodedBytes));
-        size += encodedBytes;
-        return this;
+    Encoding add(ByteString bytes) {
+        return add(new Literal(bytes));
+    }
+
+    /** Appends a length-delimited field. */
+    Encoding addField(int fieldNumber, byte[] content) {
+        return addHeader(fieldNumber, content.length).add(ZeroCopyBytes.of(content));
     }
 
     /** Appends a nested message. */
     Encoding addMessage(int fieldNumber, Encoding message) {
-        add(UnsafeByteOperations.unsafeWrap(KeyValueCodec.fieldHeader(fieldNumber, message.size)));
-        message.parts.forEach(this::addPart);
-        size += message.size;
+        addHeader(fieldNumber, message.size);
+        message.parts.forEach(this::add);
         return this;
     }
 
-    private void addPart(Part part) {
-        if (part instanceof Literal(ByteString next)
-                && !parts.isEmpty()
-                && parts.getLast() instanceof Literal(ByteString previous)) {
-            parts.set(parts.size() - 1, new Literal(previous.concat(next)));
-        } else {
-            parts.add(part);
-        }
+    private Encoding addHeader(int fieldNumber, long length) {
+        return add(ZeroCopyBytes.of(KeyValueCodec.fieldHeader(fieldNumber, length)));
     }
 
     List<Part> parts() {
@@ -62,16 +97,7 @@ final class Encoding {
         return size;
     }
 
-    sealed interface Part {
-        long size();
+    boolean isResident() {
+        return resident;
     }
-
-    record Literal(ByteString bytes) implements Part {
-        @Override
-        public long size() {
-            return bytes.size();
-        }
-    }
-
-    record Range(int fieldNumber, RangeScan scan, long size) implements Part {}
 }

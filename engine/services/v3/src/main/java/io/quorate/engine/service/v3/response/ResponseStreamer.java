@@ -1,10 +1,11 @@
 package io.quorate.engine.service.v3.response;
 
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.engine.state.KvReader;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
-import io.grpc.Status;
-import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.LeaseLeasesResponse;
 import io.quorate.api.proto.LeaseStatus;
@@ -18,7 +19,6 @@ import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeResult;
-import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeScan;
 
 import java.io.IOException;
@@ -28,12 +28,11 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Creates {@link StreamedResponse}s for results with deferred ranges. The caller must close them.
- * Thread-safe.
+ * Creates the {@link StreamedResponse}s that contain key-values or lists, whatever their size. The
+ * caller must close them. Thread-safe.
  *
  * <p>Methods throw {@link EtcdException}: COMPACTED if the revision of a range is no longer
  * available, and CANCELED once {@code isCanceled} is true.
@@ -42,9 +41,6 @@ public final class ResponseStreamer {
     /** The memory that the key-values of a read may occupy before they are deferred. */
     public static final long INLINE_BYTES = 16 << 10;
 
-    /** Leaves room for the message prefix of gRPC. */
-    private static final long MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 5;
-
     /** The memory for sorting a lease, and for its encoded ID. */
     private static final long BYTES_PER_LISTED_LEASE = 96;
 
@@ -52,7 +48,7 @@ public final class ResponseStreamer {
 
     private final StateReader state;
     private final Responses responses;
-    private final RangeBuffers buffers;
+    private final RangePager pager;
     private final MemoryPool lists;
 
     /**
@@ -60,43 +56,45 @@ public final class ResponseStreamer {
      *
      * @param share the responses share of the memory budget
      */
-    public ResponseStreamer(
-            StateReader state, Responses responses, MemoryPool share, LongSupplier nanoClock) {
+    public ResponseStreamer(StateReader state, Responses responses, MemoryPool share) {
         this.state = state;
         this.responses = responses;
-        this.buffers = new RangeBuffers(share, nanoClock);
+        this.pager = new RangePager(share);
         this.lists = share.partition(share.capacityBytes() / 16);
     }
 
-    public StreamedResponse range(RangeResult result, BooleanSupplier isCanceled) {
-        ResponseHeader header = responses.header(result.revision());
-        return stream(
-                result.revision(),
-                result.deferredRevision(),
-                isCanceled,
-                encoder -> checkSize(encoder.range(result, header), false));
+    /**
+     * Runs a read and streams its result. Repeats the read if a compaction or a snapshot install
+     * comes before its revision is pinned.
+     */
+    public StreamedResponse read(Supplier<Result.OpResult> read, BooleanSupplier isCanceled) {
+        return KvReader.retryIfPinLost(read, result -> result(result, false, isCanceled));
     }
 
-    public StreamedResponse readOnlyTxn(Result.Txn result, BooleanSupplier isCanceled) {
-        return result(result, false, isCanceled);
-    }
-
-    /** Streams the result of an applied command. Throws TIMEOUT instead of COMPACTED. */
-    public StreamedResponse applied(Result result, BooleanSupplier isCanceled) {
-        try {
-            return result(result, true, isCanceled);
-        } catch (EtcdException e) {
-            throw StreamedResponse.unlessRevisionLost(e);
+    /**
+     * Runs a write and streams its result. Throws TIMEOUT instead of COMPACTED if the write has been
+     * applied.
+     *
+     * @param returnsKeys whether the result may contain key-values
+     */
+    public StreamedResponse write(
+            boolean returnsKeys, Supplier<Result.OpResult> write, BooleanSupplier isCanceled) {
+        try (var _ = returnsKeys ? state.kv().pinReadableRevisions() : null) {
+            Result.OpResult result = write.get();
+            try {
+                return result(result, true, isCanceled);
+            } catch (EtcdException e) {
+                throw StreamedResponse.unlessRevisionLost(e);
+            }
         }
     }
 
-    private StreamedResponse result(Result result, boolean applied, BooleanSupplier isCanceled) {
-        ResponseHeader header = responses.header(result.revision());
+    private StreamedResponse result(
+            Result.OpResult result, boolean applied, BooleanSupplier isCanceled) {
         return stream(
                 result.revision(),
-                result.deferredRevision(),
-                isCanceled,
-                encoder -> checkSize(encoder.result(result, header), applied));
+                encoder(result.deferredRevision(), applied, isCanceled),
+                encoder -> encoder.result(result, responses.header(result.revision())));
     }
 
     /** Streams a {@code RangeStreamResponse}. */
@@ -105,8 +103,7 @@ public final class ResponseStreamer {
         ResponseHeader header = chunk.last() ? responses.header(result.revision()) : null;
         return stream(
                 result.revision(),
-                result.deferredRevision(),
-                isCanceled,
+                encoder(result.deferredRevision(), false, isCanceled),
                 encoder ->
                         new Encoding()
                                 .addMessage(
@@ -128,13 +125,11 @@ public final class ResponseStreamer {
             BooleanSupplier isCanceled) {
         return stream(
                 range.revision(),
-                range.revision(),
-                isCanceled,
+                encoder(range.revision(), false, isCanceled),
                 encoder -> {
-                    RangeScan scan = encoder.scan(range);
+                    RangeScan scan = requireNonNull(encoder.scan(range));
                     check.accept(scan);
-                    Encoding encoding = new Encoding().add(fields);
-                    return checkSize(encoder.add(encoding, fieldNumber, scan), false);
+                    return encoder.add(new Encoding().add(fields), fieldNumber, List.of(), scan);
                 });
     }
 
@@ -162,8 +157,7 @@ public final class ResponseStreamer {
      */
     public StreamedResponse inMemory(long revision, long heapBytes, Supplier<ByteString> encode) {
         if (heapBytes <= INLINE_BYTES) {
-            return new StreamedResponse(
-                    revision, new Encoding().add(encode.get()), buffers, () -> {});
+            return StreamedResponse.of(revision, new Encoding().add(encode.get()), () -> {});
         }
         if (!lists.acquire(heapBytes, LIST_TIMEOUT)) {
             lists.recordRejection();
@@ -172,10 +166,9 @@ public final class ResponseStreamer {
         try {
             ByteString bytes = encode.get();
             lists.forceAcquire(bytes.size());
-            return new StreamedResponse(
+            return StreamedResponse.of(
                     revision,
                     new Encoding().add(bytes),
-                    buffers,
                     () -> lists.release(bytes.size()));
         } finally {
             lists.release(heapBytes);
@@ -195,31 +188,23 @@ public final class ResponseStreamer {
         return bytes.toByteString();
     }
 
-    private StreamedResponse stream(
-            long headerRevision,
-            long pinnedRevision,
-            BooleanSupplier isCanceled,
-            Function<ResponseEncoder, Encoding> encode) {
-        PinnedReader reader = state.kv().openReader(pinnedRevision, isCanceled);
-        try {
-            Encoding encoding = encode.apply(new ResponseEncoder(reader, buffers, new FairYield()));
-            return new StreamedResponse(headerRevision, encoding, buffers, reader::close);
-        } catch (RuntimeException e) {
-            reader.close();
-            throw e;
-        }
+    private ResponseEncoder encoder(
+            long deferredRevision, boolean applied, BooleanSupplier isCanceled) {
+        return new ResponseEncoder(
+                deferredRevision == DeferredRange.NONE
+                        ? null
+                        : state.kv().openReader(deferredRevision, isCanceled),
+                pager,
+                applied);
     }
 
-    private static Encoding checkSize(Encoding encoding, boolean applied) {
-        if (encoding.size() <= MAX_MESSAGE_BYTES) return encoding;
-        String problem = "response of " + encoding.size() + " bytes exceeds protobuf's 2 GiB limit";
-        // RESOURCE_EXHAUSTED would suggest that a write was not applied.
-        Status status =
-                applied
-                        ? Status.OUT_OF_RANGE.withDescription(
-                                "etcdserver: request was applied, but its " + problem)
-                        : Status.RESOURCE_EXHAUSTED.withDescription(
-                                "etcdserver: " + problem + "; use a limit or RangeStream");
-        throw status.asRuntimeException();
+    private static StreamedResponse stream(
+            long revision, ResponseEncoder encoder, Function<ResponseEncoder, Encoding> encode) {
+        try {
+            return encoder.finish(revision, encode.apply(encoder));
+        } catch (RuntimeException e) {
+            encoder.releasePin();
+            throw e;
+        }
     }
 }

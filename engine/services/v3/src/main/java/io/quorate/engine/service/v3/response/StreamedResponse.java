@@ -1,6 +1,9 @@
 package io.quorate.engine.service.v3.response;
 
-import com.google.protobuf.ByteString;
+import java.util.List;
+import java.io.OutputStream;
+import java.io.IOException;
+import io.grpc.Drainable;
 import com.google.protobuf.MessageLite;
 
 import io.grpc.KnownLength;
@@ -12,44 +15,58 @@ import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
-import org.jspecify.annotations.Nullable;
 
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Iterator;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A response that is encoded while the transport reads it, so that it needs little memory
  * regardless of its size. It takes the place of the generated message, and has the same bytes.
  *
- * <p>One thread at a time may read it, and any thread may close it. Reading may block on storage or
- * memory, and throws {@link io.grpc.StatusRuntimeException} if it fails.
+ * <p>Not thread-safe. The transport must read it before {@code sendMessage} returns, and the sender
+ * then closes it. Reading may block on storage or memory, and throws {@link
+ * io.grpc.StatusRuntimeException} if it fails.
  */
-public final class StreamedResponse extends InputStream implements KnownLength {
+public sealed class StreamedResponse extends InputStream implements KnownLength {
+    /** The size limit of a message, which leaves room for the prefix of gRPC. */
+    public static final int MAX_BYTES = Integer.MAX_VALUE - 16;
+
+    /** Transports read a larger message in chunks, whether or not it is in memory. */
+    private static final int MAX_DRAINED_BYTES = 64 << 10;
+
     private final long revision;
     private final int size;
-    private final Iterator<Encoding.Part> parts;
-    private final RangeBuffers buffers;
-    private final Runnable onClose;
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final List<Encoding.Part> parts;
     private final FairYield fairYield = new FairYield();
-
+    private Runnable onClose;
     private int remaining;
-    private Encoding.Part part = new Encoding.Literal(ByteString.EMPTY);
+    private int partIndex;
     private int partOffset;
 
-    /** Reads the current part, if it is a range. */
-    private volatile RangeBuffers.@Nullable Cursor cursor;
-
-    StreamedResponse(long revision, Encoding encoding, RangeBuffers buffers, Runnable onClose) {
+    private StreamedResponse(long revision, Encoding encoding, Runnable onClose) {
         this.revision = revision;
         this.size = Math.toIntExact(encoding.size());
-        this.parts = encoding.parts().iterator();
-        this.buffers = buffers;
+        this.parts = encoding.parts();
         this.onClose = onClose;
         remaining = size;
+    }
+
+    /**
+     * Returns the response for an encoding of at most {@link #MAX_BYTES}.
+     *
+     * @param revision the revision in its header
+     * @param onClose releases what the parts are read from
+     */
+    public static StreamedResponse of(long revision, Encoding encoding, Runnable onClose) {
+        return encoding.isResident() && encoding.size() <= MAX_DRAINED_BYTES
+                ? new Resident(revision, encoding, onClose)
+                : new StreamedResponse(revision, encoding, onClose);
+    }
+
+    /** Returns the response for a generated message, whose header has the given revision. */
+    public static StreamedResponse of(long revision, MessageLite message) {
+        return of(revision, new Encoding().add(message), () -> {});
     }
 
     /** Returns a service whose methods may respond with this class or with their own messages. */
@@ -120,45 +137,43 @@ public final class StreamedResponse extends InputStream implements KnownLength {
     }
 
     private int readPart(byte[] target, int offset, int maxLength) {
-        if (partOffset == part.size()) {
-            part = parts.next();
-            partOffset = 0;
-        }
+        Encoding.Part part = parts.get(partIndex);
         int length = (int) Math.min(maxLength, part.size() - partOffset);
-        ByteBuffer buffer = ByteBuffer.wrap(target, offset, length);
-        switch (part) {
-            case Encoding.Literal(ByteString bytes) ->
-                    bytes.substring(partOffset, partOffset + length).copyTo(buffer);
-            case Encoding.Range range -> readRange(range, buffer);
+        ByteBuffer page = ByteBuffer.wrap(target, offset, length);
+        part.read(partOffset, page);
+        if (page.hasRemaining()) {
+            throw new IllegalStateException("a part of a response is shorter than it was measured");
         }
         partOffset += length;
-        if (partOffset == part.size() || closed.get()) closeCursor();
+        if (partOffset == part.size()) {
+            part.close();
+            partIndex++;
+            partOffset = 0;
+        }
         return length;
-    }
-
-    private void readRange(Encoding.Range range, ByteBuffer buffer) {
-        RangeBuffers.Cursor current = cursor;
-        if (current == null) {
-            current = buffers.open(range.scan());
-            cursor = current;
-        }
-        current.read(range.fieldNumber(), buffer);
-        if (buffer.hasRemaining()) {
-            throw new IllegalStateException("a range is shorter than its size in the key index");
-        }
-    }
-
-    private void closeCursor() {
-        RangeBuffers.Cursor current = cursor;
-        cursor = null;
-        if (current != null) current.close();
     }
 
     /** Releases the revision and the memory. Idempotent. */
     @Override
     public void close() {
-        if (closed.compareAndSet(false, true)) onClose.run();
-        closeCursor();
+        if (partIndex < parts.size()) parts.get(partIndex).close();
+        onClose.run();
+        onClose = () -> {};
+    }
+
+    /** {@link Drainable} tells the transport not to wait for memory, which would free none. */
+    private static final class Resident extends StreamedResponse implements Drainable {
+        Resident(long revision, Encoding encoding, Runnable onClose) {
+            super(revision, encoding, onClose);
+        }
+
+        @Override
+        public int drainTo(OutputStream target) throws IOException {
+            byte[] bytes = new byte[available()];
+            int count = read(bytes, 0, bytes.length);
+            target.write(bytes);
+            return count;
+        }
     }
 
     private record Marshaller<T>(MethodDescriptor.Marshaller<T> generated)

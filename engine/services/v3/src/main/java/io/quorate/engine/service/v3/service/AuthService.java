@@ -191,7 +191,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     /** Returns the roles of a user. */
     @Override
     public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     var userRoles = (Result.Names) propose(new AuthCommand.UserGet(request));
@@ -209,7 +209,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void userList(
             AuthUserListRequest request, StreamObserver<AuthUserListResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     var users = (Result.Names) propose(new AuthCommand.UserList());
@@ -282,7 +282,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     /** Returns the permissions of a role. */
     @Override
     public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     var rolePermissions =
@@ -295,7 +295,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void roleList(
             AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     var roles = (Result.Names) propose(new AuthCommand.RoleList());

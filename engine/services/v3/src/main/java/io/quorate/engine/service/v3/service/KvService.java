@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
 import static io.quorate.engine.service.v3.response.ResponseStreamer.INLINE_BYTES;
 
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.CompactionRequest;
@@ -25,21 +26,16 @@ import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.tracing.CallTrace;
-import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.RangeStream;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
-import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.RangeQuery;
-import io.quorate.engine.state.model.RangeResult;
-import io.quorate.engine.state.mvcc.RevisionPins;
 
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -76,28 +72,24 @@ public final class KvService extends KVGrpc.KVImplBase {
 
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     var query = new RangeQuery(request);
                     RequestValidator.checkSortOptions(query);
                     RequestValidator.check(query);
                     BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
-                    return KvReader.retryIfPinLost(
-                            () ->
-                                    readMetrics.timeRange(() ->
-                                            range(query, request.getSerializable(), isCancelled)),
-                            result ->
-                                    result.deferred() == null
-                                            ? responses.range(result)
-                                            : streamer.range(result, isCancelled));
+                    boolean serializable = request.getSerializable();
+                    return streamer.read(
+                            () -> readMetrics.timeRange(() -> range(query, serializable, isCancelled)),
+                            isCancelled);
                 });
     }
 
-    private RangeResult range(RangeQuery query, boolean serializable, BooleanSupplier isCancelled) {
+    private Result.OpResult range(RangeQuery query, boolean serializable, BooleanSupplier isCancelled) {
         awaitReadable(serializable);
-        Supplier<RangeResult> lookup =
-                () -> node.state().kv().range(query, INLINE_BYTES, isCancelled);
+        Supplier<Result.OpResult> lookup =
+                () -> new Result.RangeOpResult(node.state().kv().range(query, INLINE_BYTES, isCancelled));
         return authorizedRead(
                 caller -> authenticator.authState().requireRead(caller, query),
                 () -> readMetrics.timeLookup(() -> scans.read(query, isCancelled, lookup)));
@@ -107,7 +99,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> observer) {
         ServerCallStreamObserver<RangeStreamResponse> stream =
                 (ServerCallStreamObserver<RangeStreamResponse>) observer;
-        RangeStreamSender sender = new RangeStreamSender(responses, streamer, stream);
+        RangeStreamSender sender = new RangeStreamSender(streamer, stream);
         stream.setOnCancelHandler(() -> {});
         stream.setOnReadyHandler(sender);
         try {
@@ -127,37 +119,30 @@ public final class KvService extends KVGrpc.KVImplBase {
 
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     var put = new Command.Put(request);
                     RequestValidator.check(put);
-                    if (!put.request().getPrevKv()) {
-                        return responses.put((Result.Put) propose(put, observer));
-                    }
-                    return proposeAndRead(
-                            put, observer, result -> responses.put((Result.Put) result));
+                    return write(put, request.getPrevKv(), observer);
                 });
     }
 
     @Override
     public void deleteRange(
             DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     var delete = new Command.DeleteRange(request);
                     RequestValidator.check(delete);
-                    return proposeAndRead(
-                            delete,
-                            observer,
-                            result -> responses.deleteRange((Result.DeleteRange) result));
+                    return write(delete, request.getPrevKv(), observer);
                 });
     }
 
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-        UnaryCalls.respondOrStream(observer, () -> respondToTxn(request, observer));
+        UnaryCalls.stream(observer, () -> respondToTxn(request, observer));
     }
 
     @Override
@@ -166,26 +151,19 @@ public final class KvService extends KVGrpc.KVImplBase {
                 observer,
                 () -> {
                     authenticator.requireRootToPropose();
-                    return responses.compact(compact(new Command.Compact(request)));
+                    return CompactionResponse.newBuilder().setHeader(responses.header(compact(new Command.Compact(request)).revision())).build();
                 });
     }
 
     /** Executes a transaction. A read-only transaction bypasses the Raft log. */
-    private Object respondToTxn(TxnRequest request, StreamObserver<?> observer) {
+    private StreamedResponse respondToTxn(TxnRequest request, StreamObserver<?> observer) {
         var txn = new Command.Txn(request);
         EnumValidator.check(txn);
         RequestValidator.check(txn, settings.get(MAX_TXN_OPS));
-        if (!RequestValidator.isReadOnly(txn)) {
-            return proposeAndRead(txn, observer, result -> responses.txn((Result.Txn) result));
-        }
+        if (!RequestValidator.isReadOnly(txn)) return write(txn, true, observer);
         awaitReadable(RequestValidator.isSerializable(txn));
         BooleanSupplier isCancelled = UnaryCalls.cancellationCheck(observer);
-        return KvReader.retryIfPinLost(
-                () -> readOnlyTxn(txn, isCancelled),
-                result ->
-                        result.deferredRevision() == DeferredRange.NONE
-                                ? responses.txn(result)
-                                : streamer.readOnlyTxn(result, isCancelled));
+        return streamer.read(() -> readOnlyTxn(txn, isCancelled), isCancelled);
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn, BooleanSupplier isCancelled) {
@@ -195,20 +173,11 @@ public final class KvService extends KVGrpc.KVImplBase {
                 () -> readMetrics.timeReadOnlyTxn(() -> scans.read(txn, isCancelled, read)));
     }
 
-    /**
-     * Proposes a command whose result may contain key-values, and returns its response.
-     *
-     * @param toMessage converts a result that has no deferred ranges
-     */
-    private Object proposeAndRead(
-            Command command, StreamObserver<?> observer, Function<Result, Object> toMessage) {
-        RevisionPins.Pin pin = node.state().kv().pinReadableRevisions();
-        try (pin) {
-            Result result = propose(command, observer);
-            return result.deferredRevision() == DeferredRange.NONE
-                    ? toMessage.apply(result)
-                    : streamer.applied(result, UnaryCalls.cancellationCheck(observer));
-        }
+    private StreamedResponse write(Command command, boolean returnsKeys, StreamObserver<?> observer) {
+        return streamer.write(
+                returnsKeys,
+                () -> (Result.OpResult) propose(command, observer),
+                UnaryCalls.cancellationCheck(observer));
     }
 
     private Result.Compact compact(Command.Compact compact) {

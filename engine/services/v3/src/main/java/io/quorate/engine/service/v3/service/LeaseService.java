@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.memory.MemoryPool;
@@ -107,11 +108,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void leaseTimeToLive(
             LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer, () -> timeToLive(request, UnaryCalls.cancellationCheck(observer)));
     }
 
-    private Object timeToLive(LeaseTimeToLiveRequest request, BooleanSupplier isCancelled) {
+    private StreamedResponse timeToLive(LeaseTimeToLiveRequest request, BooleanSupplier isCancelled) {
         Caller caller = requireUser();
         // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
@@ -135,7 +136,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             authenticator.authState().requireCurrentRevision(caller);
             keys.forEach(key -> response.addKeys(ZeroCopyBytes.of(key)));
         }
-        return response.build();
+        return StreamedResponse.of(response.getHeader().getRevision(), response.build());
     }
 
     private static boolean fitsInline(List<byte[]> keys) {
@@ -150,13 +151,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /**
      * Finds the keys by scanning the key index, because only it can be read at a pinned revision.
      */
-    private Object streamKeys(
+    private StreamedResponse streamKeys(
             LeaseTimeToLiveResponse fields, Caller caller, BooleanSupplier isCancelled) {
         return KvReader.retryIfPinLost(
                 () -> DeferredRange.leaseKeys(fields.getID(), node.state().revision()),
                 keys -> {
                     if (isRevoked(fields.getID())) {
-                        return fields.toBuilder().setTTL(TTL_NOT_FOUND).clearGrantedTTL().build();
+                        return StreamedResponse.of(fields.getHeader().getRevision(), fields.toBuilder().setTTL(TTL_NOT_FOUND).clearGrantedTTL().build());
                     }
                     return streamer.withRange(
                             fields,
@@ -183,7 +184,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void leaseLeases(
             LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
-        UnaryCalls.respondOrStream(
+        UnaryCalls.stream(
                 observer,
                 () -> {
                     Caller caller = requireUser();

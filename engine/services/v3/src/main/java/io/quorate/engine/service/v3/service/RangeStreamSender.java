@@ -4,9 +4,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.RangeStream;
 
 import org.jspecify.annotations.Nullable;
@@ -19,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the call's callbacks, which gRPC serializes.
  */
 final class RangeStreamSender implements Runnable {
-    private final Responses responses;
     private final ResponseStreamer streamer;
     private final ServerCallStreamObserver<RangeStreamResponse> observer;
 
@@ -29,10 +26,8 @@ final class RangeStreamSender implements Runnable {
     private Runnable authorizationCheck = () -> {};
 
     RangeStreamSender(
-            Responses responses,
             ResponseStreamer streamer,
             ServerCallStreamObserver<RangeStreamResponse> observer) {
-        this.responses = responses;
         this.streamer = streamer;
         this.observer = observer;
     }
@@ -65,17 +60,7 @@ final class RangeStreamSender implements Runnable {
     }
 
     private void sendChunk(RangeStream.Chunk chunk) {
-        if (chunk.result().deferred() == null) {
-            observer.onNext(
-                    RangeStreamResponse.newBuilder()
-                            .setRangeResponse(responses.range(chunk.result()))
-                            .build());
-        } else {
-            try (StreamedResponse response =
-                    streamer.chunk(chunk, UnaryCalls.cancellationCheck(observer))) {
-                UnaryCalls.untyped(observer).onNext(response);
-            }
-        }
+        UnaryCalls.send(observer, streamer.chunk(chunk, UnaryCalls.cancellationCheck(observer)));
         if (chunk.last()) {
             authorizationCheck.run();
             chunks = null;

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import java.util.function.Consumer;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -20,54 +21,37 @@ import java.util.function.Supplier;
 public final class UnaryCalls {
     private UnaryCalls() {}
 
+    /** Responds with a generated message. */
     public static <RespT> void respond(StreamObserver<RespT> observer, Supplier<RespT> handler) {
-        respondOrStream(observer, handler);
+        complete(observer, handler, observer::onNext);
     }
 
-    /**
-     * Like {@link #respond}, for a service that went through {@link StreamedResponse#allowIn}.
-     *
-     * @param handler returns the method's response message or a {@link StreamedResponse}
-     */
-    public static void respondOrStream(StreamObserver<?> observer, Supplier<?> handler) {
-        ServerCallStreamObserver<Object> call = untyped(observer);
+    /** Like {@link #respond}, for a service that went through {@link StreamedResponse#allowIn}. */
+    public static void stream(StreamObserver<?> observer, Supplier<StreamedResponse> handler) {
+        complete(observer, handler, response -> send(observer, response));
+    }
+
+    private static <T> void complete(
+            StreamObserver<?> observer, Supplier<T> handler, Consumer<T> send) {
         // Without a handler, responding to a cancelled call would throw.
-        call.setOnCancelHandler(() -> {});
-        Object response;
+        ((ServerCallStreamObserver<?>) observer).setOnCancelHandler(() -> {});
         try {
-            response = handler.get();
+            T response = handler.get();
+            SendBatch.run(() -> {
+                send.accept(response);
+                observer.onCompleted();
+            });
         } catch (RuntimeException failure) {
-            call.onError(GrpcStatuses.status(failure).asRuntimeException());
-            return;
+            observer.onError(GrpcStatuses.status(failure).asRuntimeException());
         }
-        if (response instanceof StreamedResponse streamed) {
-            stream(call, streamed);
-            return;
-        }
-        SendBatch.run(() -> {
-            call.onNext(response);
-            call.onCompleted();
-        });
     }
 
-    private static void stream(ServerCallStreamObserver<Object> call, StreamedResponse response) {
-        // A transport may read the response after onNext has returned, or not at all.
-        call.setOnCancelHandler(response::close);
-        call.setOnCloseHandler(response::close);
-        try {
-            call.onNext(response);
-        } catch (RuntimeException failure) {
-            response.close();
-            call.onError(GrpcStatuses.status(failure).asRuntimeException());
-            return;
-        }
-        call.onCompleted();
-    }
-
-    /** Returns an observer that also accepts a {@link StreamedResponse}. */
+    /** Sends a response in place of the method's message, and closes it. */
     @SuppressWarnings("unchecked") // only the marshaller depends on the type of a response
-    static ServerCallStreamObserver<Object> untyped(StreamObserver<?> observer) {
-        return (ServerCallStreamObserver<Object>) observer;
+    static void send(StreamObserver<?> observer, StreamedResponse response) {
+        try (response) {
+            ((StreamObserver<Object>) observer).onNext(response);
+        }
     }
 
     /**

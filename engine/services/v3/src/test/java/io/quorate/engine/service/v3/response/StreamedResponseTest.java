@@ -10,6 +10,18 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import java.util.Arrays;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.RangeResult;
+import io.quorate.api.proto.TxnResponse;
+import io.quorate.api.proto.ResponseOp;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.common.memory.MemoryPool;
+import io.grpc.Drainable;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
@@ -48,8 +60,12 @@ class StreamedResponseTest {
     private final StateReader state = server.node.state();
     private final Responses responses = new Responses(server.node);
     private final ResponseStreamer streamer =
-            new ResponseStreamer(
-                    state, responses, server.node.memory().responses(), System::nanoTime);
+            new ResponseStreamer(state, responses, server.node.memory().responses());
+
+    /** Leaves 32 KiB for sorting, and room for one record of this test. */
+    private final MemoryPool smallShare = new MemoryPool("responses", 64 << 10);
+
+    private final ResponseStreamer smallStreamer = new ResponseStreamer(state, responses, smallShare);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
     @BeforeEach
@@ -64,6 +80,7 @@ class StreamedResponseTest {
     @AfterEach
     void checkThatNothingIsRetained() {
         try (server) {
+            assertEquals(0, smallShare.usedBytes());
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
             while (state.kv().pins().count() > 0
                     || server.node.memory().responses().usedBytes() > 0) {
@@ -88,7 +105,8 @@ class StreamedResponseTest {
                                 .setKeysOnly(keysOnly)
                                 .setLimit(15)
                                 .build();
-                RangeResponse expected = responses.range(state.kv().range(new RangeQuery(request)));
+                RangeResult result = state.kv().range(new RangeQuery(request));
+                RangeResponse expected = toMessage(result, responses.header(result.revision()));
                 assertEquals(expected, server.kv.range(request));
             }
         }
@@ -104,13 +122,98 @@ class StreamedResponseTest {
         nested.addSuccessBuilder().setRequestDeleteRange(deleteWithPrevKv("1", "2"));
         nested.addSuccessBuilder().setRequestRange(get("missing"));
         txn.addSuccessBuilder().setRequestRange(getAll().toBuilder().setLimit(3));
-        Result result = server.node.propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
-        byte[] expected = responses.txn((Result.Txn) state.kv().load(result)).toByteArray();
+        var result = propose(txn);
+        var loaded = (Result.Txn) state.kv().load(result);
+        byte[] expected = toMessage(loaded, responses.header(result.revision())).toByteArray();
         server.kv.put(put(key(0), "written later"));
 
-        try (StreamedResponse response = streamer.applied(result, () -> false)) {
-            assertEquals(expected.length, response.available());
-            assertArrayEquals(expected, response.readAllBytes());
+        for (Result.Txn variant : List.of(result, loaded)) {
+            try (StreamedResponse response = streamer.write(true, () -> variant, () -> false)) {
+                assertEquals(expected.length, response.available());
+                assertArrayEquals(expected, response.readAllBytes());
+            }
+        }
+    }
+
+    @Test
+    void onlyResponsesInMemoryAreDrainable() {
+        try (StreamedResponse small = read(streamer, get("missing").toBuilder());
+                StreamedResponse large = read(streamer, get(key(0)).toBuilder())) {
+            assertInstanceOf(Drainable.class, small);
+            assertFalse(large instanceof Drainable);
+            assertEquals(1, state.kv().pins().count());
+        }
+    }
+
+    @Test
+    void stalledReaderDoesNotBlockAnotherThatNeedsItsMemory() throws IOException {
+        byte[] expected = server.kv.range(getAll()).toByteArray();
+        try (StreamedResponse stalled = read(smallStreamer, getAll().toBuilder());
+                StreamedResponse other = read(smallStreamer, getAll().toBuilder())) {
+            stalled.readNBytes(100);
+            long heldBytes = smallShare.usedBytes();
+            assertTrue(heldBytes > 20_000);
+
+            byte[] bytes = new byte[expected.length];
+            other.readNBytes(bytes, 0, 30_000);
+            assertEquals(heldBytes, smallShare.usedBytes());
+            other.readNBytes(bytes, 30_000, bytes.length - 30_000);
+
+            assertArrayEquals(expected, bytes);
+            assertArrayEquals(
+                    Arrays.copyOfRange(expected, 100, expected.length), stalled.readAllBytes());
+        }
+    }
+
+    @Test
+    void sortBeyondTheLimitIsRejectedUnlessItReturnsOneKey() throws IOException {
+        var byRevision = getAll().toBuilder().setSortTarget(RangeRequest.SortTarget.MOD);
+        var byValue = getAll().toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE);
+
+        assertRejected(
+                Status.Code.RESOURCE_EXHAUSTED,
+                "etcdserver: sorted range needs 43554 bytes, which exceeds this member's limit of"
+                        + " 32768; use a limit or a narrower range, or sort by key",
+                () -> read(smallStreamer, byRevision));
+        for (var request : List.of(byRevision.setLimit(10), byValue.setLimit(1))) {
+            try (StreamedResponse response = read(smallStreamer, request)) {
+                assertEquals(server.kv.range(request.build()), RangeResponse.parseFrom(response));
+            }
+        }
+    }
+
+    @Test
+    void writeWithAnOversizedSortIsReportedAsApplied() {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        txn.addSuccessBuilder()
+                .setRequestRange(getAll().toBuilder().setSortTarget(RangeRequest.SortTarget.MOD));
+        txn.addSuccessBuilder().setRequestPut(put("small", "v"));
+
+        assertRejected(
+                Status.Code.OUT_OF_RANGE,
+                "etcdserver: request was applied, but its sorted range needs 43554 bytes, which"
+                        + " exceeds this member's limit of 32768",
+                () -> smallStreamer.write(true, () -> propose(txn), () -> false));
+        assertEquals(1, server.kv.range(get("small")).getCount());
+    }
+
+    @Test
+    void sortWaitsForMemoryUntilItIsCanceled() throws IOException {
+        var request = getAll().toBuilder().setSortTarget(RangeRequest.SortTarget.MOD).setLimit(10);
+        var result = state.kv().range(new RangeQuery(request.build()), 1, () -> false);
+        try (StreamedResponse holder = read(smallStreamer, request)) {
+            holder.readNBytes(100);
+
+            var failure =
+                    assertThrows(
+                            EtcdException.class,
+                            () ->
+                                    smallStreamer.read(
+                                            () -> new Result.RangeOpResult(result),
+                                            () -> smallShare.waiterCount() > 0));
+
+            assertEquals(EtcdError.CANCELED, failure.error());
+            assertEquals(0, smallShare.waiterCount());
         }
     }
 
@@ -147,8 +250,7 @@ class StreamedResponseTest {
 
     @Test
     void readFailsOnceThePinIsRevoked() {
-        var result = state.kv().range(new RangeQuery(getAll()), 1, () -> false);
-        try (StreamedResponse response = streamer.range(result, () -> false)) {
+        try (StreamedResponse response = read(streamer, getAll().toBuilder())) {
             assertEquals(100, response.read(new byte[100], 0, 100));
             state.kv().pins().revokeAll();
             assertRejected(
@@ -156,6 +258,49 @@ class StreamedResponseTest {
                     "etcdserver: request timed out",
                     () -> response.read(new byte[100], 0, 100));
         }
+    }
+
+    private StreamedResponse read(ResponseStreamer source, RangeRequest.Builder request) {
+        var query = new RangeQuery(request.build());
+        return source.read(
+                () ->
+                        new Result.RangeOpResult(
+                                state.kv().range(query, ResponseStreamer.INLINE_BYTES, () -> false)),
+                () -> false);
+    }
+
+    private Result.Txn propose(TxnRequest.Builder txn) {
+        return (Result.Txn) server.node.propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
+    }
+
+    private static RangeResponse toMessage(RangeResult result, ResponseHeader header) {
+        var response = RangeResponse.newBuilder().setHeader(header);
+        result.kvs().forEach(kv -> response.addKvs(kv.toMessage()));
+        return response.setMore(result.more()).setCount(result.count()).build();
+    }
+
+    private static TxnResponse toMessage(Result.Txn result, ResponseHeader header) {
+        var response = TxnResponse.newBuilder().setHeader(header).setSucceeded(result.succeeded());
+        for (Result.OpResult op : result.results()) {
+            var opHeader = ResponseHeader.newBuilder().setRevision(op.revision()).build();
+            ResponseOp.Builder message = response.addResponsesBuilder();
+            switch (op) {
+                case Result.RangeOpResult(var range) ->
+                        message.setResponseRange(toMessage(range, opHeader));
+                case Result.Txn txn ->
+                        message.setResponseTxn(toMessage(txn, ResponseHeader.getDefaultInstance()));
+                case Result.Put put -> {
+                    var fields = message.getResponsePutBuilder().setHeader(opHeader);
+                    if (put.previous() != null) fields.setPrevKv(put.previous().toMessage());
+                }
+                case Result.DeleteRange delete -> {
+                    var fields = message.getResponseDeleteRangeBuilder().setHeader(opHeader);
+                    fields.setDeleted(delete.deletedCount());
+                    delete.previous().forEach(kv -> fields.addPrevKvs(kv.toMessage()));
+                }
+            }
+        }
+        return response.build();
     }
 
     private static DeleteRangeRequest deleteWithPrevKv(String key, String rangeEnd) {

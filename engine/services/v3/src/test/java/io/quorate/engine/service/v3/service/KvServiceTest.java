@@ -354,8 +354,7 @@ class KvServiceTest {
                         new ResponseStreamer(
                                 server.node.state(),
                                 new Responses(server.node),
-                                server.node.memory().responses(),
-                                System::nanoTime),
+                                server.node.memory().responses()),
                         new ReadMetrics(server.metrics, System::nanoTime));
         RecordingObserver observer = new RecordingObserver();
         Context.CancellableContext callContext = Context.current().withCancellation();
