@@ -458,13 +458,9 @@ final class SnapshotIT {
             if (message == null) {
                 notifications.acquireUninterruptibly();
             } else if (message instanceof WatchMessage.Events events) {
-                for (WatchEvent event : events.events()) {
-                    revisionsByWatch.get((int) events.watchId() - 1).add(event.revision());
-                }
-            } else if (message instanceof WatchMessage.LargeEvents large) {
-                var cursor = large.events();
+                var cursor = events.events();
                 for (WatchEvent event; (event = cursor.peek()) != null; cursor.advance()) {
-                    revisionsByWatch.get((int) large.watchId() - 1).add(event.revision());
+                    revisionsByWatch.get((int) events.watchId() - 1).add(event.revision());
                 }
             }
         }

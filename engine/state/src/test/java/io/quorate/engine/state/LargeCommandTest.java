@@ -146,7 +146,7 @@ class LargeCommandTest {
             List<Long> revisions = new ArrayList<>();
             for (WatchMessage message = stream.next(); message != null; message = stream.next()) {
                 if (WatchClient.load(message) instanceof WatchMessage.Events events) {
-                    events.events().forEach(event -> revisions.add(event.revision()));
+                    WatchClient.events(events).forEach(event -> revisions.add(event.revision()));
                 }
             }
             assertEquals(List.of(revision + 1, revision + 2), revisions);

@@ -233,8 +233,8 @@ class SnapshotInstallTest {
                 watchId = createWatch(stream, nextRevision);
             } else if (message instanceof WatchMessage.Events events
                     && events.watchId() == watchId) {
-                for (int i = 0; i < events.events().size(); i++) {
-                    WatchEvent event = events.events().get(i);
+                for (int i = 0; i < WatchClient.events(events).size(); i++) {
+                    WatchEvent event = WatchClient.events(events).get(i);
                     if (i % KEY_COUNT == 0) assertEquals(nextRevision, event.revision());
                     assertEventIsConsistent(event, i % KEY_COUNT);
                     nextRevision = event.revision() + 1;

@@ -1,79 +1,22 @@
 package io.quorate.engine.state.watch;
 
-import static java.util.Objects.requireNonNull;
-
-import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.StorageException;
-
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
-
 /**
- * Iterates over the events of a large message, one page at a time. Every pass yields the same
- * events. Confined to the stream's consumer, and valid until its next call to {@link
- * WatchStream#next}.
- *
- * <p>The hub may evict the page at any time, and the cursor then reads it again. A consumer that
- * keeps no reference to an event while it waits for its client therefore holds no memory that
- * others need. Physical compaction waits for the cursor's stream for a bounded time.
+ * Iterates over the events of a message of any size. Every pass yields the same events. Confined to
+ * the stream's consumer, and valid until its next call to {@link WatchStream#next}.
  */
-public final class EventCursor implements AutoCloseable {
-    /** A page ends with the event that reaches this size. */
-    private static final int PAGE_BYTES = 64 << 10;
-
-    private final WatchHub hub;
-    private final Watcher watcher;
-    private final long lastRevision;
-    private final int lastSubRevision;
-    private final int count;
-
-    /** Decides which previous key-values are absent, so that all passes agree. */
-    private final long compactRevision;
-
-    /** The oldest revision that the cursor reads. */
-    private final long oldestRevision;
-
-    private final AtomicReference<@Nullable List<WatchEvent>> page = new AtomicReference<>();
-    private volatile int pageBytes;
-    private volatile boolean closed;
-
-    /** The current event is the watcher's first one at or after this position. */
-    private long revision;
-
-    private int subRevision;
-    private int indexInPage;
-
-    private boolean measuring;
-    private long markedRevision;
-    private int markedSubRevision;
-
-    /** The index of the marked event, or -1 if it is in an earlier page. */
-    private int markedIndexInPage;
-
-    EventCursor(WatchHub hub, PendingEvents message) {
-        this.hub = hub;
-        watcher = message.watcher;
-        revision = markedRevision = message.firstRevision;
-        subRevision = markedSubRevision = message.firstSubRevision;
-        lastRevision = message.lastRevision;
-        lastSubRevision = message.lastSubRevision;
-        count = message.count;
-        compactRevision = hub.reader.oldestRevision(watcher);
-        boolean prevKv = watcher.query.prevKv();
-        oldestRevision = prevKv && revision > compactRevision ? revision - 1 : revision;
-        if (message.events != null && (!prevKv || lastRevision <= compactRevision)) {
-            setPage(message.events);
-        }
-    }
-
+public sealed interface EventCursor extends AutoCloseable permits ResidentEvents, PagedEvents {
     /** Returns the total number of events, which is at least 1. */
-    public int count() {
-        return count;
-    }
+    int count();
+
+    /**
+     * Returns the size of the events that the cursor holds outside the memory budget: at most 32
+     * KiB, or 0 if it reads them in pages. A consumer that waits for its client must charge it.
+     */
+    long residentBytes();
 
     /**
      * Returns the current event, or null after the last one. May read from the store.
@@ -81,115 +24,22 @@ public final class EventCursor implements AutoCloseable {
      * @throws EtcdException COMPACTED if physical compaction has stopped waiting for the stream
      * @throws StorageException if the store fails, or the stream is closed
      */
-    public @Nullable WatchEvent peek() {
-        if (isAfterLast(revision, subRevision)) return null;
-        watcher.stream.markActive();
-        List<WatchEvent> events = page.get();
-        if (events == null || indexInPage == events.size()) events = loadPage();
-        WatchEvent event = events.get(indexInPage);
-        revision = event.revision();
-        subRevision = event.subRevision();
-        return event;
-    }
+    @Nullable WatchEvent peek();
 
     /** Moves past the event that {@link #peek} has just returned. */
-    public void advance() {
-        subRevision++;
-        indexInPage++;
-    }
+    void advance();
 
     /**
      * Marks the current position, and starts a pass that needs only the sizes of events. Until
      * {@link #endMeasuring}, an event may lack its previous key-value, whose length is then taken
      * from the key index.
      */
-    public void beginMeasuring() {
-        measuring = true;
-        markedRevision = revision;
-        markedSubRevision = subRevision;
-        markedIndexInPage = indexInPage;
-    }
+    void beginMeasuring();
 
     /** Returns to the marked position. */
-    public void endMeasuring() {
-        measuring = false;
-        revision = markedRevision;
-        subRevision = markedSubRevision;
-        if (markedIndexInPage < 0) evictPage();
-        else indexInPage = markedIndexInPage;
-    }
+    void endMeasuring();
 
-    private boolean isAfterLast(long main, int sub) {
-        return main > lastRevision || (main == lastRevision && sub > lastSubRevision);
-    }
-
-    private List<WatchEvent> loadPage() {
-        if (closed) throw new StorageException.ClosedException("the watch stream");
-        evictPage();
-        // The page at the mark is read in full, because the next pass starts with it.
-        boolean atMark = revision == markedRevision && subRevision == markedSubRevision;
-        boolean sizesOnly = measuring && !atMark;
-        hub.memory.pageReads.acquireUninterruptibly();
-        try {
-            List<WatchEvent> events = hub.seqLock.read(() -> readPage(sizesOnly));
-            if (events.isEmpty() || oldestRevision < hub.reader.oldestRevision()) {
-                throw EtcdError.COMPACTED.exception();
-            }
-            markedIndexInPage = atMark ? 0 : -1;
-            indexInPage = 0;
-            setPage(events);
-            hub.evictIfOverLimit(watcher.stream);
-            return events;
-        } finally {
-            hub.memory.pageReads.release();
-        }
-    }
-
-    private List<WatchEvent> readPage(boolean sizesOnly) {
-        List<WatchEvent> events = new ArrayList<>();
-        long[] bytes = {0};
-        WatchQuery query = watcher.query;
-        try (var previous = hub.reader.previousLoader(query, compactRevision)) {
-            hub.reader.scan(
-                    revision,
-                    subRevision,
-                    lastRevision,
-                    event -> {
-                        if (query.accepts(event) && watcher.range.contains(event.key())) {
-                            if (!query.prevKv()) events.add(event);
-                            else if (sizesOnly) events.add(previous.measure(event));
-                            else events.add(requireNonNull(previous.load(event, Long.MAX_VALUE)));
-                            bytes[0] += events.getLast().bytes();
-                        }
-                        return bytes[0] < PAGE_BYTES
-                                && !isAfterLast(event.revision(), event.subRevision() + 1);
-                    });
-        }
-        return events;
-    }
-
-    private void setPage(List<WatchEvent> events) {
-        hub.memory.retain(events);
-        pageBytes = events.stream().mapToInt(WatchEvent::bytes).sum();
-        page.set(events);
-        if (closed) evictPage();
-    }
-
-    /** Returns the size of the page, or 0 if there is none. Thread-safe. */
-    int pageBytes() {
-        return page.get() == null ? 0 : pageBytes;
-    }
-
-    /** Thread-safe. */
-    void evictPage() {
-        List<WatchEvent> events = page.getAndSet(null);
-        if (events != null) hub.memory.release(events);
-    }
-
-    /** Releases the page. Idempotent and thread-safe. */
+    /** Releases the cursor's memory. Idempotent and thread-safe. */
     @Override
-    public void close() {
-        closed = true;
-        evictPage();
-    }
+    default void close() {}
 }

@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
@@ -32,17 +33,25 @@ final class HistoryReader {
     private final StateStore store;
     private final EventHistory history;
     private final Supplier<IndexSnapshot> snapshotSupplier;
+    private final StateSeqLock seqLock;
     private final RevisionPins pins;
 
     HistoryReader(
             StateStore store,
             EventHistory history,
             Supplier<IndexSnapshot> snapshotSupplier,
+            StateSeqLock seqLock,
             RevisionPins pins) {
+        this.seqLock = seqLock;
         this.pins = pins;
         this.store = store;
         this.history = history;
         this.snapshotSupplier = snapshotSupplier;
+    }
+
+    /** Runs a read, and repeats it if a snapshot has replaced the state in the meantime. */
+    <T> T inOneState(Supplier<T> read) {
+        return seqLock.read(read);
     }
 
     /** Returns the published revision. */

@@ -11,7 +11,7 @@ import java.util.List;
  *
  * <p>Not thread-safe. One thread builds an instance, and the queue hands it to the consumer.
  */
-final class PendingEvents implements WatchStream.Queued {
+final class PendingEvents implements WatchQueue.Queued {
     final Watcher watcher;
     final long firstRevision;
     final int firstSubRevision;

@@ -6,7 +6,6 @@ import io.quorate.api.common.FairYield;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.index.KeyRange;
 import io.quorate.engine.state.model.EtcdError;
-import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
 import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.mvcc.StateSeqLock;
@@ -23,7 +22,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
@@ -35,6 +33,8 @@ import java.util.function.Supplier;
  * the dispatcher. If there is little to do and the hub's lock is free, it dispatches inline
  * instead. The dispatcher looks up the synced watchers for each event, queues messages on their
  * streams, and wakes the consumers.
+ *
+ * <p>The hub knows a stream only as a {@link WatcherGroup} with its {@link WatchQueue}.
  *
  * <p>A watcher is unsynced if it starts at a past revision or its events did not fit in its
  * stream's queue. The dispatcher ignores it. Instead, its consumer reads the missed events with a
@@ -82,13 +82,9 @@ public final class WatchHub implements AutoCloseable {
     /** The dispatcher leaves a revision to the consumers if its lists would exceed this size. */
     private static final long MAX_DISPATCH_BYTES = 2 << 20;
 
-    /** Messages above this size are {@link WatchMessage.LargeEvents}. */
-    private static final int MAX_SMALL_MESSAGE_BYTES = 32 << 10;
-
-    final HistoryReader reader;
+    private final HistoryReader reader;
     final WatchMemory memory;
-    final StateSeqLock seqLock;
-
+    private final StateSeqLock seqLock;
     private final EventHistory history;
     private final Executor dispatcher;
     private final AtomicBoolean dispatchScheduled = new AtomicBoolean();
@@ -100,7 +96,7 @@ public final class WatchHub implements AutoCloseable {
      */
     private final ReentrantLock lock = new ReentrantLock();
 
-    private final Set<WatchStream> streams = new LinkedHashSet<>();
+    private final Set<WatcherGroup> groups = new LinkedHashSet<>();
     private final WatcherIndex syncedWatchers = new WatcherIndex();
     private final EventMatcher matcher = new EventMatcher(syncedWatchers);
     private long nextUnsyncedOrder;
@@ -121,9 +117,6 @@ public final class WatchHub implements AutoCloseable {
      */
     private volatile EventHistory.@Nullable Node lastDispatched;
 
-    private final LongAdder queuedEvents = new LongAdder();
-    private final LongAdder deliveredEvents = new LongAdder();
-
     /**
      * Creates a hub.
      *
@@ -138,7 +131,7 @@ public final class WatchHub implements AutoCloseable {
             RevisionPins pins,
             MemoryBudget budget,
             Executor dispatcher) {
-        this.reader = new HistoryReader(store, history, snapshotSupplier, pins);
+        this.reader = new HistoryReader(store, history, snapshotSupplier, seqLock, pins);
         this.memory = new WatchMemory(budget);
         this.history = history;
         this.seqLock = seqLock;
@@ -153,41 +146,41 @@ public final class WatchHub implements AutoCloseable {
      *     state or the stream, so it must only schedule or signal the consumer
      */
     public WatchStream open(Runnable onAvailable) {
-        WatchStream stream = new WatchStream(this, onAvailable);
+        WatcherGroup group = new WatcherGroup(new WatchQueue(memory, onAvailable));
         boolean accepted;
         lock.lock();
         try {
             accepted = !closed;
             if (accepted) {
-                streams.add(stream);
-                this.streamCount = streams.size();
+                groups.add(group);
+                this.streamCount = groups.size();
             } else {
-                stream.markClosed();
-                stream.enqueueControl(new WatchMessage.Closed());
+                group.queue.close();
+                group.queue.enqueueControl(new WatchMessage.Closed());
             }
         } finally {
             lock.unlock();
         }
-        if (!accepted) wake(stream);
-        return stream;
+        if (!accepted) group.queue.wake();
+        return new WatchStream(this, group, reader, memory);
     }
 
     /** Ends all streams with {@link WatchMessage.Closed}. Idempotent. */
     @Override
     public void close() {
-        List<WatchStream> closedStreams;
+        List<WatcherGroup> closedGroups;
         lock.lock();
         try {
             closed = true;
-            closedStreams = List.copyOf(streams);
-            for (WatchStream stream : closedStreams) {
-                end(stream);
-                stream.enqueueControl(new WatchMessage.Closed());
+            closedGroups = List.copyOf(groups);
+            for (WatcherGroup group : closedGroups) {
+                end(group);
+                group.queue.enqueueControl(new WatchMessage.Closed());
             }
         } finally {
             lock.unlock();
         }
-        wake(closedStreams);
+        wake(closedGroups);
     }
 
     /** Returns the number of open streams. */
@@ -207,12 +200,12 @@ public final class WatchHub implements AutoCloseable {
 
     /** Returns the number of queued events, counted once per watcher. */
     public long pendingEventCount() {
-        return queuedEvents.sum();
+        return memory.queuedEventCount();
     }
 
     /** Returns the total number of delivered events, counted once per watcher. */
     public long deliveredEventCount() {
-        return deliveredEvents.sum();
+        return memory.deliveredEventCount();
     }
 
     // ---- called by the apply thread ----
@@ -234,15 +227,15 @@ public final class WatchHub implements AutoCloseable {
                 || !lock.tryLock()) {
             return false;
         }
-        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
+        Set<WatcherGroup> groupsToWake = new LinkedHashSet<>();
         try {
             if (lastDispatched == null || lastDispatched.next != newest) return false;
-            dispatchPending(streamsToWake);
+            dispatchPending(groupsToWake);
         } finally {
             lock.unlock();
         }
-        if (streamsToWake.size() > 1) dispatcher.execute(() -> wake(streamsToWake));
-        else wake(streamsToWake);
+        if (groupsToWake.size() > 1) dispatcher.execute(() -> wake(groupsToWake));
+        else wake(groupsToWake);
         return true;
     }
 
@@ -257,7 +250,7 @@ public final class WatchHub implements AutoCloseable {
         lock.lock();
         try {
             return isUndispatched(revision)
-                    || streams.stream().anyMatch(stream -> stream.blocksCompaction(revision));
+                    || groups.stream().anyMatch(group -> group.blocksCompaction(revision));
         } finally {
             lock.unlock();
         }
@@ -271,7 +264,9 @@ public final class WatchHub implements AutoCloseable {
         if (isUndispatched(revision)) return;
         lock.lock();
         try {
-            streams.forEach(stream -> stream.checkProgress(revision));
+            for (WatcherGroup group : groups) {
+ if (group.blocksCompaction(revision)) group.queue.onCompactionCheck();
+ }
         } finally {
             lock.unlock();
         }
@@ -289,11 +284,11 @@ public final class WatchHub implements AutoCloseable {
      * @param replacement installs the new state, resets the history and publishes the new snapshot
      */
     public void replaceState(Runnable replacement) {
-        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
+        Set<WatcherGroup> groupsToWake = new LinkedHashSet<>();
         lock.lock();
         try {
-            dispatchPending(streamsToWake);
-            markAllUnsynced(streamsToWake);
+            dispatchPending(groupsToWake);
+            markAllUnsynced(groupsToWake);
             // The replacement finishes before the lock is released, so the next holder of the lock
             // either reads the new state or is woken.
             seqLock.write(replacement);
@@ -301,17 +296,17 @@ public final class WatchHub implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        wake(streamsToWake);
+        wake(groupsToWake);
     }
 
-    private void markAllUnsynced(Set<WatchStream> streamsToWake) {
-        for (WatchStream stream : streams) {
-            for (Watcher watcher : stream.watchers.values()) {
+    private void markAllUnsynced(Set<WatcherGroup> groupsToWake) {
+        for (WatcherGroup group : groups) {
+            for (Watcher watcher : group.watchers.values()) {
                 if (watcher.state != Watcher.State.SYNCED) continue;
                 long undispatched = requireNonNull(lastDispatched).revision + 1;
                 markUnsynced(watcher, Math.max(watcher.nextRevision, undispatched));
             }
-            streamsToWake.add(stream);
+            groupsToWake.add(group);
         }
     }
 
@@ -326,27 +321,27 @@ public final class WatchHub implements AutoCloseable {
     /** Dispatches all published revisions on the calling thread. */
     public void dispatch() {
         dispatchScheduled.set(false);
-        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
+        Set<WatcherGroup> groupsToWake = new LinkedHashSet<>();
         lock.lock();
         try {
-            dispatchPending(streamsToWake);
+            dispatchPending(groupsToWake);
         } finally {
             lock.unlock();
         }
-        wake(streamsToWake);
+        wake(groupsToWake);
     }
 
     /** Dispatches all published revisions to the synced watchers. */
-    private void dispatchPending(Set<WatchStream> streamsToWake) {
+    private void dispatchPending(Set<WatcherGroup> groupsToWake) {
         if (lastDispatched == null) return;
         long revision = reader.revision();
         while (lastDispatched.revision < revision) {
             EventHistory.Node node = lastDispatched.next;
             if (node != null) {
-                if (syncedWatchers.size() > 0) dispatch(node, streamsToWake);
+                if (syncedWatchers.size() > 0) dispatch(node, groupsToWake);
             } else {
                 node = findNode(Math.min(history.oldest().revision, revision));
-                dispatchFromStore(lastDispatched.revision + 1, node.revision, streamsToWake);
+                dispatchFromStore(lastDispatched.revision + 1, node.revision, groupsToWake);
             }
             lastDispatched = node;
             if (memory.isOverLimit()) evictSlowest(null);
@@ -359,19 +354,19 @@ public final class WatchHub implements AutoCloseable {
         history.retainAfter(lastDispatched == null ? Long.MAX_VALUE : lastDispatched.revision);
     }
 
-    private void dispatch(EventHistory.Node node, Set<WatchStream> streamsToWake) {
+    private void dispatch(EventHistory.Node node, Set<WatcherGroup> groupsToWake) {
         for (WatchEvent event : node.events) {
             matcher.match(event);
-            if (matcher.referenceBytes() > MAX_DISPATCH_BYTES) markMatchedUnsynced(streamsToWake);
+            if (matcher.referenceBytes() > MAX_DISPATCH_BYTES) markMatchedUnsynced(groupsToWake);
         }
         for (PendingEvents message : matcher.take()) {
             // If all events match, which is common, share the list as well.
             if (message.count == node.events.size()) message.events = node.events;
             message.storeRevision = node.revision;
             Watcher watcher = message.watcher;
-            if (watcher.stream.offer(message)) watcher.nextRevision = node.revision + 1;
+            if (watcher.group.queue.offer(message)) watcher.nextRevision = node.revision + 1;
             else markUnsynced(watcher, node.revision);
-            streamsToWake.add(watcher.stream);
+            groupsToWake.add(watcher.group);
         }
     }
 
@@ -380,7 +375,7 @@ public final class WatchHub implements AutoCloseable {
      * dispatcher fell behind. One scan finds the affected watchers, which then read the events
      * themselves.
      */
-    private void dispatchFromStore(long first, long last, Set<WatchStream> streamsToWake) {
+    private void dispatchFromStore(long first, long last, Set<WatcherGroup> groupsToWake) {
         if (syncedWatchers.size() == 0) return;
         try {
             reader.scan(
@@ -388,19 +383,19 @@ public final class WatchHub implements AutoCloseable {
                     0,
                     last,
                     event -> {
-                        if (matcher.match(event)) markMatchedUnsynced(streamsToWake);
+                        if (matcher.match(event)) markMatchedUnsynced(groupsToWake);
                         return syncedWatchers.size() > 0;
                     });
         } catch (StorageException e) {
             // The consumers repeat the read, and report the failure to their clients.
-            markAllUnsynced(streamsToWake);
+            markAllUnsynced(groupsToWake);
         }
     }
 
-    private void markMatchedUnsynced(Set<WatchStream> streamsToWake) {
+    private void markMatchedUnsynced(Set<WatcherGroup> groupsToWake) {
         for (PendingEvents message : matcher.take()) {
             markUnsynced(message.watcher, message.firstRevision);
-            streamsToWake.add(message.watcher.stream);
+            groupsToWake.add(message.watcher.group);
         }
     }
 
@@ -408,14 +403,14 @@ public final class WatchHub implements AutoCloseable {
     private void addUnsynced(Watcher watcher) {
         watcher.state = Watcher.State.UNSYNCED;
         watcher.unsyncedOrder = nextUnsyncedOrder++;
-        watcher.stream.unsyncedWatchers.put(watcher.unsyncedOrder, watcher);
-        watcher.stream.onUnsyncedWatchersChanged();
+        watcher.group.unsyncedWatchers.put(watcher.unsyncedOrder, watcher);
+        watcher.group.onUnsyncedWatchersChanged();
         unsyncedWatcherCount = unsyncedWatcherCount + 1;
     }
 
     private void removeUnsynced(Watcher watcher) {
-        watcher.stream.unsyncedWatchers.remove(watcher.unsyncedOrder);
-        watcher.stream.onUnsyncedWatchersChanged();
+        watcher.group.unsyncedWatchers.remove(watcher.unsyncedOrder);
+        watcher.group.onUnsyncedWatchersChanged();
         unsyncedWatcherCount = unsyncedWatcherCount - 1;
     }
 
@@ -424,12 +419,8 @@ public final class WatchHub implements AutoCloseable {
         syncedWatchers.add(watcher);
     }
 
-    private static void wake(Iterable<WatchStream> streamsToWake) {
-        for (WatchStream stream : streamsToWake) wake(stream);
-    }
-
-    private static void wake(WatchStream stream) {
-        if (stream.clearParked()) stream.wake();
+    private static void wake(Iterable<WatcherGroup> groups) {
+        for (WatcherGroup group : groups) group.queue.wake();
     }
 
     // ---- eviction ----
@@ -441,14 +432,14 @@ public final class WatchHub implements AutoCloseable {
     public void evictIfContended() {
         if (!memory.isContended() || !lock.tryLock()) return;
         try {
-            streams.forEach(this::evict);
+            groups.forEach(this::evict);
         } finally {
             lock.unlock();
         }
     }
 
     /** Enforces the memory limit after a consumer has read events, which are spared. */
-    void evictIfOverLimit(WatchStream consumer) {
+    void evictIfOverLimit(WatcherGroup consumer) {
         if (!memory.isOverLimit()) return;
         lock.lock();
         try {
@@ -459,13 +450,13 @@ public final class WatchHub implements AutoCloseable {
     }
 
     /** Evicts from stalled streams first, and then from those that hold the most. */
-    private void evictSlowest(@Nullable WatchStream spared) {
-        record Candidate(WatchStream stream, boolean active, long bytes) {}
+    private void evictSlowest(@Nullable WatcherGroup spared) {
+        record Candidate(WatcherGroup group, boolean active, long bytes) {}
         List<Candidate> candidates = new ArrayList<>();
-        for (WatchStream stream : streams) {
-            long bytes = stream.evictableBytes();
-            if (bytes > 0 && stream != spared) {
-                candidates.add(new Candidate(stream, stream.clearActive(), bytes));
+        for (WatcherGroup group : groups) {
+            long bytes = group.queue.evictableBytes();
+            if (bytes > 0 && group != spared) {
+                candidates.add(new Candidate(group, group.queue.clearActive(), bytes));
             }
         }
         candidates.sort(
@@ -473,72 +464,72 @@ public final class WatchHub implements AutoCloseable {
                         .thenComparingLong(candidate -> -candidate.bytes()));
         for (Candidate candidate : candidates) {
             if (memory.hasHeadroom()) return;
-            evict(candidate.stream());
+            evict(candidate.group());
         }
     }
 
-    private void evict(WatchStream stream) {
-        stream.evictPage();
-        rewind(stream, stream.evictQueuedEvents(/* allProgress= */ false));
+    private void evict(WatcherGroup group) {
+        group.queue.evictPage();
+        rewind(group, group.queue.evictQueuedEvents(/* allProgress= */ false));
     }
 
     /** Makes watchers read undelivered events again. Their consumer is not parked. */
-    private void rewind(WatchStream stream, List<PendingEvents> undelivered) {
+    private void rewind(WatcherGroup group, List<PendingEvents> undelivered) {
         if (undelivered.isEmpty()) return;
-        stream.rewindCount++;
+        group.rewindCount++;
         for (PendingEvents message : undelivered) {
             Watcher watcher = message.watcher;
             long nextRevision = Math.min(watcher.nextRevision, message.firstRevision);
             if (watcher.state == Watcher.State.SYNCED) markUnsynced(watcher, nextRevision);
             else watcher.nextRevision = nextRevision;
         }
-        stream.onUnsyncedWatchersChanged();
+        group.onUnsyncedWatchersChanged();
     }
 
     // ---- called by streams ----
 
-    long create(WatchStream stream, long watchId, WatchQuery query) {
+    long create(WatcherGroup group, long watchId, WatchQuery query) {
         long id;
         lock.lock();
         try {
-            if (stream.isClosed()) return WatchStream.ALL_WATCHES;
-            id = createLocked(stream, watchId, query);
+            if (group.queue.isClosed()) return WatchStream.ALL_WATCHES;
+            id = createLocked(group, watchId, query);
         } finally {
             lock.unlock();
         }
-        wake(stream);
+        group.queue.wake();
         return id;
     }
 
-    void reject(WatchStream stream, String reason) {
+    void reject(WatcherGroup group, String reason) {
         lock.lock();
         try {
-            if (stream.isClosed()) return;
-            stream.enqueueControl(new WatchMessage.Rejected(reader.revision(), reason));
+            if (group.queue.isClosed()) return;
+            group.queue.enqueueControl(new WatchMessage.Rejected(reader.revision(), reason));
         } finally {
             lock.unlock();
         }
-        wake(stream);
+        group.queue.wake();
     }
 
-    private long createLocked(WatchStream stream, long watchId, WatchQuery query) {
+    private long createLocked(WatcherGroup group, long watchId, WatchQuery query) {
         KeyRange range = keyRangeOf(query);
-        String rejectionReason = rejectionReason(stream, watchId, query, range);
+        String rejectionReason = rejectionReason(group, watchId, query, range);
         if (rejectionReason == null && !memory.tryAddWatcher(query)) {
             rejectionReason = EtcdError.OVERLOADED.message();
         }
         if (rejectionReason != null) {
-            stream.enqueueControl(new WatchMessage.Rejected(reader.revision(), rejectionReason));
+            group.queue.enqueueControl(new WatchMessage.Rejected(reader.revision(), rejectionReason));
             return WatchStream.ALL_WATCHES;
         }
-        long id = watchId == 0 ? stream.nextFreeId() : watchId;
-        Watcher watcher = new Watcher(stream, id, query, range, reader.compactRevision());
-        stream.watchers.put(id, watcher);
+        long id = watchId == 0 ? group.nextFreeId() : watchId;
+        Watcher watcher = new Watcher(group, id, query, range, reader.compactRevision());
+        group.watchers.put(id, watcher);
         // Must precede reading the published revision; see onPublished().
         watcherCount++;
         long revision = reader.revision();
         if (lastDispatched == null) setLastDispatched(findNode(revision));
-        stream.enqueueControl(new WatchMessage.Created(id, revision, query));
+        group.queue.enqueueControl(new WatchMessage.Created(id, revision, query));
         boolean startsInPast = query.startRevision() != 0 && query.startRevision() <= revision;
         watcher.nextRevision =
                 startsInPast
@@ -561,13 +552,13 @@ public final class WatchHub implements AutoCloseable {
 
     /** Returns why a watch cannot be created, or null if it can. */
     private static @Nullable String rejectionReason(
-            WatchStream stream, long watchId, WatchQuery query, KeyRange range) {
+            WatcherGroup group, long watchId, WatchQuery query, KeyRange range) {
         if (query.startRevision() < 0) return EtcdError.COMPACTED.message();
         boolean bounded = !range.single() && range.to() != null;
         if (bounded && Arrays.compareUnsigned(range.from(), range.to()) >= 0) {
             return "mvcc: watcher range is empty";
         }
-        if (watchId != 0 && stream.watchers.containsKey(watchId)) {
+        if (watchId != 0 && group.watchers.containsKey(watchId)) {
             return "mvcc: duplicate watch ID provided on the WatchStream";
         }
         return null;
@@ -584,17 +575,17 @@ public final class WatchHub implements AutoCloseable {
         return node;
     }
 
-    boolean cancel(WatchStream stream, long watchId) {
+    boolean cancel(WatcherGroup group, long watchId) {
         lock.lock();
         try {
-            Watcher watcher = stream.watchers.remove(watchId);
+            Watcher watcher = group.watchers.remove(watchId);
             if (watcher == null) return false;
             end(watcher);
-            stream.enqueueControl(new WatchMessage.Canceled(watchId, reader.revision()));
+            group.queue.enqueueControl(new WatchMessage.Canceled(watchId, reader.revision()));
         } finally {
             lock.unlock();
         }
-        wake(stream);
+        group.queue.wake();
         return true;
     }
 
@@ -615,30 +606,30 @@ public final class WatchHub implements AutoCloseable {
 
     private void endCompacted(Watcher watcher) {
         end(watcher);
-        watcher.stream.watchers.remove(watcher.id);
-        watcher.stream.enqueueControl(
+        watcher.group.watchers.remove(watcher.id);
+        watcher.group.queue.enqueueControl(
                 new WatchMessage.Compacted(watcher.id, reader.compactRevision()));
     }
 
-    boolean queueProgress(WatchStream stream) {
+    boolean queueProgress(WatcherGroup group) {
         return queueProgress(
-                stream,
+                group,
                 revision -> {
-                    if (stream.watchers.isEmpty() || !stream.unsyncedWatchers.isEmpty()) {
+                    if (group.watchers.isEmpty() || !group.unsyncedWatchers.isEmpty()) {
                         return null;
                     }
-                    for (Watcher watcher : stream.watchers.values()) {
+                    for (Watcher watcher : group.watchers.values()) {
                         if (watcher.query.startRevision() > revision) return null;
                     }
                     return new WatchMessage.Progress(WatchStream.ALL_WATCHES, revision);
                 });
     }
 
-    boolean queueProgress(WatchStream stream, long watchId) {
+    boolean queueProgress(WatcherGroup group, long watchId) {
         return queueProgress(
-                stream,
+                group,
                 revision -> {
-                    Watcher watcher = stream.watchers.get(watchId);
+                    Watcher watcher = group.watchers.get(watchId);
                     boolean upToDate =
                             watcher != null
                                     && watcher.state == Watcher.State.SYNCED
@@ -652,129 +643,61 @@ public final class WatchHub implements AutoCloseable {
         WatchMessage.@Nullable Progress create(long revision);
     }
 
-    private boolean queueProgress(WatchStream stream, ProgressFactory factory) {
-        Set<WatchStream> streamsToWake = new LinkedHashSet<>();
+    private boolean queueProgress(WatcherGroup group, ProgressFactory factory) {
+        Set<WatcherGroup> groupsToWake = new LinkedHashSet<>();
         boolean queued;
         lock.lock();
         try {
             // Queue all published events before the notification that covers them.
-            dispatchPending(streamsToWake);
+            dispatchPending(groupsToWake);
             WatchMessage.Progress message =
                     lastDispatched == null ? null : factory.create(lastDispatched.revision);
             queued = message != null;
             if (message != null) {
-                stream.enqueueControl(message);
-                streamsToWake.add(stream);
+                group.queue.enqueueControl(message);
+                groupsToWake.add(group);
             }
         } finally {
             lock.unlock();
         }
-        wake(streamsToWake);
+        wake(groupsToWake);
         return queued;
     }
 
-    void close(WatchStream stream) {
+    void close(WatcherGroup group) {
         lock.lock();
         try {
-            if (!stream.isClosed()) end(stream);
+            if (!group.queue.isClosed()) end(group);
         } finally {
             lock.unlock();
         }
     }
 
-    private void end(WatchStream stream) {
-        stream.watchers.values().forEach(this::end);
-        stream.markClosed();
-        streams.remove(stream);
-        streamCount = streams.size();
+    private void end(WatcherGroup group) {
+        group.watchers.values().forEach(this::end);
+        group.watchers.clear();
+        group.queue.close();
+        groups.remove(group);
+        streamCount = groups.size();
     }
 
     // ---- called by consumers ----
 
-    /**
-     * Turns dequeued events into a message, with their previous key-values if requested.
-     *
-     * @return null if the events could not be read because of compaction; the watcher is rewound
-     */
-    @Nullable WatchMessage deliver(PendingEvents pending) {
-        Watcher watcher = pending.watcher;
-        List<WatchEvent> events = smallEvents(pending);
-        if (events != null) {
-            deliveredEvents.add(pending.count);
-            return new WatchMessage.Events(
-                    watcher.id, pending.storeRevision, events, watcher.query);
-        }
-        EventCursor cursor = new EventCursor(this, pending);
-        pending.events = null;
-        watcher.stream.setCursor(cursor);
-        try {
-            cursor.peek();
-        } catch (EtcdException compacted) {
-            watcher.stream.setCursor(null);
-            putBack(pending);
-            return null;
-        }
-        evictIfOverLimit(watcher.stream);
-        deliveredEvents.add(pending.count);
-        return new WatchMessage.LargeEvents(
-                watcher.id, pending.storeRevision, cursor, watcher.query);
-    }
-
-    private void putBack(PendingEvents pending) {
-        WatchStream stream = pending.watcher.stream;
+    /** Rewinds the watcher of dequeued events that could not be read. */
+    void putBack(PendingEvents pending) {
+        WatcherGroup group = pending.watcher.group;
         lock.lock();
         try {
-            rewind(stream, stream.evictQueuedEvents(/* allProgress= */ true));
-            rewind(stream, List.of(pending));
+            rewind(group, group.queue.evictQueuedEvents(/* allProgress= */ true));
+            rewind(group, List.of(pending));
         } finally {
             lock.unlock();
         }
-    }
-
-    /** Returns the events as they are delivered, or null if they are large. */
-    private @Nullable List<WatchEvent> smallEvents(PendingEvents pending) {
-        List<WatchEvent> events = pending.events;
-        WatchQuery query = pending.watcher.query;
-        if (events == null || pending.eventBytes > MAX_SMALL_MESSAGE_BYTES) return null;
-        if (!query.prevKv()) return events;
-        while (true) {
-            long compactRevision = reader.oldestRevision(pending.watcher);
-            List<WatchEvent> loaded =
-                    seqLock.read(() -> withPrevious(events, query, compactRevision));
-            if (compactRevision != reader.oldestRevision(pending.watcher)) continue;
-            return loaded.isEmpty() ? null : loaded;
-        }
-    }
-
-    /** Adds the previous key-values, or returns an empty list if they make the message large. */
-    private List<WatchEvent> withPrevious(
-            List<WatchEvent> events, WatchQuery query, long compactRevision) {
-        List<WatchEvent> loaded = new ArrayList<>(events.size());
-        long remainingBytes = MAX_SMALL_MESSAGE_BYTES;
-        try (var previous = reader.previousLoader(query, compactRevision)) {
-            for (WatchEvent event : events) {
-                WatchEvent complete = previous.load(event, remainingBytes);
-                if (complete == null || complete.bytes() > remainingBytes) return List.of();
-                remainingBytes -= complete.bytes();
-                loaded.add(complete);
-            }
-        }
-        return loaded;
     }
 
     /** Returns whether the hub is closed, after which the store may be closed or reused. */
     boolean isClosed() {
         return closed;
-    }
-
-    void onQueued(PendingEvents message) {
-        memory.retain(message.events);
-        queuedEvents.add(message.count);
-    }
-
-    void onDequeued(PendingEvents message) {
-        memory.release(message.events);
-        queuedEvents.add(-message.count);
     }
 
     /**
@@ -783,7 +706,7 @@ public final class WatchHub implements AutoCloseable {
      * @return the stream's first message, if any. It is dequeued before another thread can evict
      *     it, which guarantees progress
      */
-    WatchStream.@Nullable Queued readHistory(WatchStream stream) {
+    WatchQueue.@Nullable Queued readHistory(WatcherGroup group) {
         memory.batchReads.acquireUninterruptibly();
         try {
             if (pacer.claimYield()) FairYield.yieldCarrier();
@@ -792,20 +715,20 @@ public final class WatchHub implements AutoCloseable {
             lock.lock();
             try {
                 watchers =
-                        stream.unsyncedWatchers.values().stream()
+                        group.unsyncedWatchers.values().stream()
                                 .limit(HistoryBatch.MAX_WATCHERS)
                                 .toList();
-                rewindCount = stream.rewindCount;
+                rewindCount = group.rewindCount;
             } finally {
                 lock.unlock();
             }
-            HistoryBatch batch = seqLock.read(() -> HistoryBatch.read(reader, watchers));
+            HistoryBatch batch = reader.inOneState(() -> HistoryBatch.read(reader, watchers));
             pacer.recordBatch(watchers.size(), batch.scannedBytes);
             lock.lock();
             try {
-                if (rewindCount == stream.rewindCount) enqueue(batch, watchers);
-                if (memory.isOverLimit()) evictSlowest(stream);
-                return stream.dequeueAfterHistory();
+                if (rewindCount == group.rewindCount) enqueue(batch, watchers);
+                if (memory.isOverLimit()) evictSlowest(group);
+                return group.queue.dequeueAfterHistory();
             } finally {
                 lock.unlock();
             }
@@ -817,7 +740,7 @@ public final class WatchHub implements AutoCloseable {
     private void enqueue(HistoryBatch batch, List<Watcher> watchers) {
         for (PendingEvents message : batch.messages) {
             if (message.watcher.state == Watcher.State.UNSYNCED) {
-                message.watcher.stream.enqueue(message);
+                message.watcher.group.queue.enqueue(message);
             }
         }
         for (Watcher watcher : batch.compactedWatchers) {

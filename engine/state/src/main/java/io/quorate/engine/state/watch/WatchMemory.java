@@ -1,5 +1,6 @@
 package io.quorate.engine.state.watch;
 
+import java.util.concurrent.atomic.LongAdder;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 
@@ -29,13 +30,15 @@ final class WatchMemory {
     /** Limits concurrent {@link HistoryBatch} reads, which are not charged until they finish. */
     final Semaphore batchReads;
 
-    /** The same for {@link EventCursor} pages, which must not wait behind long scans. */
+    /** The same for the pages of {@link PagedEvents}, which must not wait behind long scans. */
     final Semaphore pageReads;
 
     private final MemoryPool connections;
     private final MemoryPool responses;
     private final long maxEventBytes;
     private final AtomicLong eventBytes = new AtomicLong();
+    private final LongAdder queuedEvents = new LongAdder();
+    private final LongAdder deliveredEvents = new LongAdder();
 
     /** Guarded by the hub's lock. */
     private long watcherBytes;
@@ -48,6 +51,28 @@ final class WatchMemory {
                 Math.clamp(maxEventBytes / HistoryBatch.MAX_HELD_BYTES, 1, MAX_CONCURRENT_READS);
         batchReads = new Semaphore(permits, true);
         pageReads = new Semaphore(permits, true);
+    }
+
+    void onQueued(PendingEvents message) {
+        retain(message.events);
+        queuedEvents.add(message.count);
+    }
+
+    void onDequeued(PendingEvents message) {
+        release(message.events);
+        queuedEvents.add(-message.count);
+    }
+
+    void onDelivered(PendingEvents message) {
+        deliveredEvents.add(message.count);
+    }
+
+    long queuedEventCount() {
+        return queuedEvents.sum();
+    }
+
+    long deliveredEventCount() {
+        return deliveredEvents.sum();
     }
 
     /** Charges a message or a page, and those of its events that nothing else holds. */

@@ -1,6 +1,5 @@
 package io.quorate.engine.state.watch;
 
-import java.util.List;
 
 /**
  * A message on a {@link WatchStream}. Its revision is the store revision when the message was
@@ -26,21 +25,9 @@ public sealed interface WatchMessage {
      * The events of one or more complete revisions, in order.
      *
      * @param revision the store revision, which may be later than that of the events
-     * @param events at least one event, and at most 32 KiB
+     * @param events at least one event. They have previous key-values if the query requests them
      */
-    record Events(long watchId, long revision, List<WatchEvent> events, WatchQuery query)
-            implements WatchMessage {
-        /**
-         * Returns whether the watch requested {@link WatchEvent#previousKeyValue}, which is then
-         * available.
-         */
-        public boolean prevKv() {
-            return query.prevKv();
-        }
-    }
-
-    /** Like {@link Events}, for events of any size, which are read as they are consumed. */
-    record LargeEvents(long watchId, long revision, EventCursor events, WatchQuery query)
+    record Events(long watchId, long revision, EventCursor events, WatchQuery query)
             implements WatchMessage {}
 
     /**

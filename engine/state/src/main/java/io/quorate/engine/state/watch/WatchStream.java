@@ -1,17 +1,10 @@
 package io.quorate.engine.state.watch;
 
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.Iterator;
-import java.util.LinkedList;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A set of watches that share one ordered sequence of messages for a single consumer.
@@ -31,70 +24,16 @@ public final class WatchStream implements AutoCloseable {
      */
     public static final long ALL_WATCHES = -1;
 
-    /** Size limit of the queued events. The queue may exceed it by one revision. */
-    static final long MAX_QUEUE_BYTES = 1 << 20;
-
-    /** Size of the queued control messages at which the stream is backlogged. */
-    private static final long MAX_CONTROL_BYTES = 128 << 10;
-
-    /** An element of the queue. */
-    sealed interface Queued permits Control, PendingEvents {}
-
-    /** A message without events, and the size that it is charged at. */
-    record Control(WatchMessage message, long bytes) implements Queued {}
-
     private final WatchHub hub;
-    private final Runnable onAvailable;
+    private final WatcherGroup group;
+    private final HistoryReader reader;
+    private final WatchMemory memory;
 
-    // These collections are trees and linked lists, because arrays and hash tables would keep their
-    // peak size.
-
-    /** Indexed by watch ID. This and the following three fields are guarded by the hub's lock. */
-    final Map<Long, Watcher> watchers = new TreeMap<>();
-
-    /** In the order in which they read the history. */
-    final Map<Long, Watcher> unsyncedWatchers = new TreeMap<>();
-
-    private long nextId;
-
-    /** Incremented when watchers are rewound, which invalidates a concurrent history read. */
-    long rewindCount;
-
-    /** Guards the queue and the fields that describe it. Acquired after the hub's lock. */
-    private final Object queueLock = new Object();
-
-    @SuppressWarnings("JdkObsolete")
-    private final Deque<Queued> queue = new LinkedList<>();
-
-    private long queuedBytes;
-    private long controlBytes;
-    private long lastQueuedRevision;
-    private boolean hasUnsyncedWatchers;
-    private boolean parked = true;
-
-    /** The first revision of the message that is being delivered, if it has events. */
-    private long deliveringRevision = Long.MAX_VALUE;
-
-    /**
-     * The number of messages to deliver before the next history read. Synced and unsynced watchers
-     * take turns, so that neither starves.
-     */
-    private int messagesBeforeHistory;
-
-    private volatile boolean closed;
-
-    /** The cursor of the message that is being delivered. */
-    private volatile @Nullable EventCursor cursor;
-
-    /** Whether the consumer has made progress, or had nothing to do, since the last eviction. */
-    private volatile boolean active;
-
-    /** How often a waiting compaction has checked this stream since it last made progress. */
-    private final AtomicInteger checksWithoutProgress = new AtomicInteger();
-
-    WatchStream(WatchHub hub, Runnable onAvailable) {
+    WatchStream(WatchHub hub, WatcherGroup group, HistoryReader reader, WatchMemory memory) {
         this.hub = hub;
-        this.onAvailable = onAvailable;
+        this.group = group;
+        this.reader = reader;
+        this.memory = memory;
     }
 
     /**
@@ -105,14 +44,14 @@ public final class WatchStream implements AutoCloseable {
      * @return the watch ID, or {@link #ALL_WATCHES} if the watch was rejected
      */
     public long create(long watchId, WatchQuery query) {
-        return hub.create(this, watchId, query);
+        return hub.create(group, watchId, query);
     }
 
     /**
      * Queues a {@link WatchMessage.Rejected}, for a create request that the caller has rejected.
      */
     public void reject(String reason) {
-        hub.reject(this, reason);
+        hub.reject(group, reason);
     }
 
     /**
@@ -121,7 +60,7 @@ public final class WatchStream implements AutoCloseable {
      * @return false if there is no watch with this ID, in which case nothing is queued
      */
     public boolean cancel(long watchId) {
-        return hub.cancel(this, watchId);
+        return hub.cancel(group, watchId);
     }
 
     /**
@@ -131,12 +70,12 @@ public final class WatchStream implements AutoCloseable {
      * @return whether a notification was queued
      */
     public boolean requestProgress() {
-        return hub.queueProgress(this);
+        return hub.queueProgress(group);
     }
 
     /** Like {@link #requestProgress()}, for one watch. */
     public boolean requestProgress(long watchId) {
-        return hub.queueProgress(this, watchId);
+        return hub.queueProgress(group, watchId);
     }
 
     /**
@@ -158,24 +97,43 @@ public final class WatchStream implements AutoCloseable {
     }
 
     private @Nullable WatchMessage poll() {
-        setCursor(null);
+        group.queue.setCursor(null);
         while (true) {
-            markActive();
-            Queued next;
-            synchronized (queueLock) {
-                boolean readHistory =
-                        hasUnsyncedWatchers && (messagesBeforeHistory == 0 || queue.isEmpty());
-                next = readHistory ? null : dequeue();
-                parked = next == null && !readHistory;
-                if (parked) return null;
-            }
-            if (next == null) next = hub.readHistory(this);
-            if (next instanceof Control control) return control.message();
-            if (next instanceof PendingEvents events) {
-                WatchMessage message = hub.deliver(events);
-                if (message != null) return message;
+            WatchQueue.Queued next = group.queue.poll();
+            if (next == null) return null;
+            if (next instanceof WatchQueue.HistoryTurn) next = hub.readHistory(group);
+            if (next instanceof WatchQueue.Control control) return control.message();
+            if (next instanceof PendingEvents pending) {
+                EventCursor events = open(pending);
+                if (events == null) continue;
+                memory.onDelivered(pending);
+                Watcher watcher = pending.watcher;
+                return new WatchMessage.Events(
+                        watcher.id, pending.storeRevision, events, watcher.query);
             }
         }
+    }
+
+    /**
+     * Returns a cursor over dequeued events, with its first page loaded.
+     *
+     * @return null if the events could not be read because of compaction; the watcher is rewound
+     */
+    private @Nullable EventCursor open(PendingEvents pending) {
+        EventCursor resident = ResidentEvents.tryLoad(pending, reader);
+        if (resident != null) return resident;
+        var cursor = new PagedEvents(pending, reader, memory, () -> hub.evictIfOverLimit(group));
+        pending.events = null;
+        group.queue.setCursor(cursor);
+        try {
+            cursor.peek();
+        } catch (EtcdException compacted) {
+            group.queue.setCursor(null);
+            hub.putBack(pending);
+            return null;
+        }
+        hub.evictIfOverLimit(group);
+        return cursor;
     }
 
     /**
@@ -183,221 +141,12 @@ public final class WatchStream implements AutoCloseable {
      * make further requests until the consumer has taken some.
      */
     public boolean isBacklogged() {
-        synchronized (queueLock) {
-            return controlBytes >= MAX_CONTROL_BYTES
-                    || (controlBytes > 0 && !hub.memory.hasRoomForControl());
-        }
+        return group.queue.isBacklogged();
     }
 
     /** Ends all watches and discards the queued messages. Idempotent. */
     @Override
     public void close() {
-        hub.close(this);
-    }
-
-    /** Queues events, unless the queue is full. The caller must hold the hub's lock. */
-    boolean offer(PendingEvents message) {
-        synchronized (queueLock) {
-            if (queuedBytes >= MAX_QUEUE_BYTES) return false;
-            enqueue(message);
-            return true;
-        }
-    }
-
-    /** Queues events, regardless of the size limit. The caller must hold the hub's lock. */
-    void enqueue(PendingEvents message) {
-        hub.onQueued(message);
-        synchronized (queueLock) {
-            // Watchers that receive the same revision usually share its events.
-            boolean shared = queuedBytes > 0 && message.lastRevision == lastQueuedRevision;
-            message.queuedBytes =
-                    WatchMemory.MESSAGE_BYTES
-                            + (shared || message.events == null ? 0 : message.eventBytes);
-            lastQueuedRevision = message.lastRevision;
-            queuedBytes += message.queuedBytes;
-            add(message);
-        }
-    }
-
-    /**
-     * Queues a control message, regardless of the size limit. The caller must hold the hub's lock.
-     */
-    void enqueueControl(WatchMessage message) {
-        long bytes = closed ? 0 : WatchMemory.MESSAGE_BYTES;
-        // The message may outlive its watcher.
-        if (message instanceof WatchMessage.Created created) bytes += created.query().keyBytes();
-        hub.memory.addControl(bytes);
-        synchronized (queueLock) {
-            controlBytes += bytes;
-            add(new Control(message, bytes));
-        }
-    }
-
-    private void add(Queued message) {
-        if (parked) markActive();
-        queue.add(message);
-    }
-
-    /**
-     * Ends the turn of the unsynced watchers, and removes the first message. The caller must hold
-     * the hub's lock.
-     */
-    @Nullable Queued dequeueAfterHistory() {
-        synchronized (queueLock) {
-            messagesBeforeHistory = queue.size();
-            return dequeue();
-        }
-    }
-
-    private @Nullable Queued dequeue() {
-        Queued message = queue.poll();
-        if (message != null) onRemoved(message);
-        deliveringRevision = firstRevision(message);
-        if (messagesBeforeHistory > 0) messagesBeforeHistory--;
-        return message;
-    }
-
-    private void onRemoved(Queued message) {
-        switch (message) {
-            case Control control -> {
-                controlBytes -= control.bytes();
-                hub.memory.removeControl(control.bytes());
-            }
-            case PendingEvents events -> {
-                queuedBytes -= events.queuedBytes;
-                hub.onDequeued(events);
-            }
-        }
-    }
-
-    /**
-     * Removes all queued events, and the progress notifications that may cover them. The caller
-     * must hold the hub's lock, and rewind the watchers before releasing it.
-     */
-    List<PendingEvents> evictQueuedEvents(boolean allProgress) {
-        List<PendingEvents> evicted = new ArrayList<>();
-        synchronized (queueLock) {
-            for (Iterator<Queued> messages = queue.iterator(); messages.hasNext(); ) {
-                Queued message = messages.next();
-                if (message instanceof PendingEvents events) evicted.add(events);
-                boolean evict =
-                        !(message instanceof Control control)
-                                || (control.message() instanceof WatchMessage.Progress
-                                        && (allProgress || !evicted.isEmpty()));
-                if (evict) {
-                    messages.remove();
-                    onRemoved(message);
-                }
-            }
-            // Keeps the consumer from parking before the watchers are rewound.
-            if (!evicted.isEmpty()) hasUnsyncedWatchers = true;
-        }
-        return evicted;
-    }
-
-    void evictPage() {
-        EventCursor current = cursor;
-        if (current != null) current.evictPage();
-    }
-
-    /** Returns the approximate size of the events that can be evicted. */
-    long evictableBytes() {
-        EventCursor current = cursor;
-        synchronized (queueLock) {
-            return queuedBytes + (current == null ? 0 : current.pageBytes());
-        }
-    }
-
-    /** Closes the cursor of the previous message, and sets that of the next. */
-    void setCursor(@Nullable EventCursor next) {
-        EventCursor previous = cursor;
-        if (previous == null && next == null) return;
-        cursor = next;
-        if (previous != null) previous.close();
-        if (next != null && closed) next.close();
-    }
-
-    void markActive() {
-        if (!active) active = true;
-        if (checksWithoutProgress.get() > 0) checksWithoutProgress.set(0);
-    }
-
-    /**
-     * Returns whether the consumer may have to read a revision up to the given one, and has not
-     * stalled. The caller must hold the hub's lock.
-     */
-    boolean blocksCompaction(long revision) {
-        if (checksWithoutProgress.get() > 1) return false;
-        synchronized (queueLock) {
-            if (deliveringRevision <= revision) return true;
-            for (Queued message : queue) {
-                if (firstRevision(message) <= revision) return true;
-            }
-        }
-        return unsyncedWatchers.values().stream().anyMatch(w -> w.nextRevision <= revision);
-    }
-
-    /** See {@link WatchHub#checkProgress}. The caller must hold the hub's lock. */
-    void checkProgress(long revision) {
-        if (blocksCompaction(revision)) checksWithoutProgress.incrementAndGet();
-    }
-
-    private static long firstRevision(@Nullable Queued message) {
-        return message instanceof PendingEvents events ? events.firstRevision : Long.MAX_VALUE;
-    }
-
-    /** Returns whether the stream has been active since the previous call. */
-    boolean clearActive() {
-        boolean wasActive = active;
-        active = false;
-        return wasActive;
-    }
-
-    /** Publishes a change of {@link #unsyncedWatchers}. The caller must hold the hub's lock. */
-    void onUnsyncedWatchersChanged() {
-        synchronized (queueLock) {
-            // The consumer first delivers what is already queued.
-            if (!hasUnsyncedWatchers) messagesBeforeHistory = Math.max(1, queue.size());
-            hasUnsyncedWatchers = !unsyncedWatchers.isEmpty();
-        }
-    }
-
-    /**
-     * Marks the consumer as running, and returns whether it was parked. If so, the caller must wake
-     * it while holding no lock.
-     */
-    boolean clearParked() {
-        synchronized (queueLock) {
-            boolean wasParked = parked;
-            parked = false;
-            return wasParked;
-        }
-    }
-
-    void wake() {
-        onAvailable.run();
-    }
-
-    boolean isClosed() {
-        return closed;
-    }
-
-    long nextFreeId() {
-        while (watchers.containsKey(nextId)) nextId++;
-        return nextId++;
-    }
-
-    /** Closes the stream and discards the queued messages. The caller must hold the hub's lock. */
-    void markClosed() {
-        closed = true;
-        unsyncedWatchers.clear();
-        watchers.clear();
-        EventCursor current = cursor;
-        if (current != null) current.close();
-        synchronized (queueLock) {
-            queue.forEach(this::onRemoved);
-            queue.clear();
-            hasUnsyncedWatchers = false;
-        }
+        hub.close(group);
     }
 }

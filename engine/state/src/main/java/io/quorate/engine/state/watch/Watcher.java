@@ -26,7 +26,7 @@ final class Watcher {
         ENDED
     }
 
-    final WatchStream stream;
+    final WatcherGroup group;
     final long id;
     final WatchQuery query;
     final KeyRange range;
@@ -40,7 +40,7 @@ final class Watcher {
     /** The first revision that has not been queued or delivered. */
     long nextRevision;
 
-    /** The key of this watcher in {@link WatchStream#unsyncedWatchers}. */
+    /** The key of this watcher in {@link WatcherGroup#unsyncedWatchers}. */
     long unsyncedOrder;
 
     /**
@@ -52,8 +52,8 @@ final class Watcher {
     /** The message that an {@link EventMatcher} is building; otherwise null. */
     @Nullable PendingEvents collected;
 
-    Watcher(WatchStream stream, long id, WatchQuery query, KeyRange range, long compactRevision) {
-        this.stream = stream;
+    Watcher(WatcherGroup group, long id, WatchQuery query, KeyRange range, long compactRevision) {
+        this.group = group;
         this.id = id;
         this.query = query;
         this.range = range;

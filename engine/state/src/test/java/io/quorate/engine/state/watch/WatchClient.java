@@ -4,6 +4,8 @@ import static io.quorate.engine.state.Requests.bytes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.KeyValue;
@@ -45,10 +47,10 @@ public final class WatchClient implements AutoCloseable {
         return messages;
     }
 
-    /** Reads all events of a large message, and returns other messages unchanged. */
+    /** Reads all events of a message, so that it stays valid, and returns other messages unchanged. */
     public static WatchMessage load(WatchMessage message) {
-        if (!(message instanceof WatchMessage.LargeEvents large)) return message;
-        EventCursor cursor = large.events();
+        if (!(message instanceof WatchMessage.Events original)) return message;
+        EventCursor cursor = original.events();
         cursor.beginMeasuring();
         List<WatchEvent> measured = readRemaining(cursor);
         cursor.endMeasuring();
@@ -60,7 +62,17 @@ public final class WatchClient implements AutoCloseable {
                         .map(record -> record == null ? 0 : record.length)
                         .toList(),
                 measured.stream().map(WatchEvent::previousKeyValueBytes).toList());
-        return new WatchMessage.Events(large.watchId(), large.revision(), events, large.query());
+        return new WatchMessage.Events(original.watchId(), original.revision(), new ResidentEvents(events), original.query());
+    }
+
+    /** Returns the events of a message, and leaves its cursor where it is. */
+    public static List<WatchEvent> events(WatchMessage message) {
+        EventCursor cursor = assertInstanceOf(WatchMessage.Events.class, message).events();
+        assertTrue(cursor.residentBytes() > 0, "load the message first");
+        cursor.beginMeasuring();
+        List<WatchEvent> events = readRemaining(cursor);
+        cursor.endMeasuring();
+        return events;
     }
 
     static List<WatchEvent> readRemaining(EventCursor cursor) {
@@ -87,10 +99,9 @@ public final class WatchClient implements AutoCloseable {
                             + " @"
                             + events.revision()
                             + ": "
-                            + events.events().stream()
-                                    .map(event -> format(event, events.prevKv()))
+                            + events(events).stream()
+                                    .map(event -> format(event, events.query().prevKv()))
                                     .collect(Collectors.joining(", "));
-            case WatchMessage.LargeEvents large -> format(load(large));
             case WatchMessage.Progress(var id, var revision) -> "progress " + id + " @" + revision;
             case WatchMessage.Canceled(var id, var revision) -> "canceled " + id + " @" + revision;
             case WatchMessage.Compacted(var id, var revision) -> "compacted " + id + " " + revision;

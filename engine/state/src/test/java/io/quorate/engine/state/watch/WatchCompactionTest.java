@@ -236,7 +236,7 @@ class WatchCompactionTest {
         boolean read() {
             WatchMessage message = WatchClient.load(client.stream.next());
             if (message == null) return false;
-            for (WatchEvent event : assertInstanceOf(WatchMessage.Events.class, message).events()) {
+            for (WatchEvent event : WatchClient.events(message)) {
                 assertEquals(expected.poll(), Change.of(event));
             }
             return true;

@@ -387,13 +387,7 @@ class WatchLoadTest {
 
         private void onMessage(WatchMessage message) {
             switch (message) {
-                case WatchMessage.Events events when events.watchId() == 7 -> {
-                    List<ObservedEvent> observed =
-                            events.events().stream().map(this::toObservedEvent).toList();
-                    responses.add(new Events(events.revision(), observed));
-                    nextRevision = observed.getLast().revision() + 1;
-                }
-                case WatchMessage.LargeEvents large -> {
+                case WatchMessage.Events large when large.events() instanceof PagedEvents -> {
                     try {
                         onMessage(WatchClient.load(large));
                     } catch (EtcdException | StorageException interrupted) {
@@ -401,6 +395,12 @@ class WatchLoadTest {
                         // whose stream is reset, discard the message and reconnect.
                         sessionEnded = true;
                     }
+                }
+                case WatchMessage.Events events when events.watchId() == 7 -> {
+                    List<ObservedEvent> observed =
+                            WatchClient.events(events).stream().map(this::toObservedEvent).toList();
+                    responses.add(new Events(events.revision(), observed));
+                    nextRevision = observed.getLast().revision() + 1;
                 }
                 case WatchMessage.Progress(var id, var revision) -> {
                     responses.add(new Progress(revision));

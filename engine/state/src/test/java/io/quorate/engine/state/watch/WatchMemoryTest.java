@@ -279,7 +279,8 @@ class WatchMemoryTest {
     }
 
     private static EventCursor nextCursor(WatchClient client) {
-        return assertInstanceOf(WatchMessage.LargeEvents.class, client.stream.next()).events();
+        var message = assertInstanceOf(WatchMessage.Events.class, client.stream.next());
+ return assertInstanceOf(PagedEvents.class, message.events());
     }
 
     private static String previousValue(WatchEvent event) {
@@ -288,7 +289,7 @@ class WatchMemoryTest {
 
     private static List<Long> revisions(WatchClient client) {
         return client.drain().stream()
-                .flatMap(message -> ((WatchMessage.Events) message).events().stream())
+                .flatMap(message -> WatchClient.events(message).stream())
                 .map(WatchEvent::revision)
                 .toList();
     }

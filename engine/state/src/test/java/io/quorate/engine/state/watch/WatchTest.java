@@ -83,7 +83,7 @@ class WatchTest {
     }
 
     private static WatchEvent firstEvent(WatchMessage message) {
-        return ((WatchMessage.Events) message).events().getFirst();
+        return WatchClient.events(message).getFirst();
     }
 
     @Test
@@ -123,7 +123,7 @@ class WatchTest {
         List<WatchMessage> messages = client.drain();
         WatchMessage.Events first = (WatchMessage.Events) messages.get(3);
         WatchMessage.Events second = (WatchMessage.Events) messages.get(4);
-        assertSame(first.events(), second.events());
+        assertSame(firstEvent(first), firstEvent(second));
         assertSame(firstEvent(first).keyValue(), firstEvent(second).keyValue());
     }
 
@@ -170,7 +170,7 @@ class WatchTest {
         List<WatchMessage> messages = client.drain();
         long lastRevision = 1;
         for (WatchMessage message : messages.subList(1, messages.size())) {
-            List<WatchEvent> events = ((WatchMessage.Events) message).events();
+            List<WatchEvent> events = WatchClient.events(message);
             assertTrue(events.size() <= 2 * HistoryBatch.MAX_REVISIONS);
             assertEquals(0, events.size() % 2, "a revision was split");
             for (int i = 0; i < events.size(); i += 2) {
@@ -435,11 +435,11 @@ class WatchTest {
         assertEquals(1, fixture.state.watches().slowWatcherCount());
         assertTrue(
                 fixture.state.watches().pendingEventCount() * 10_000
-                        <= WatchStream.MAX_QUEUE_BYTES + 20_000);
+                        <= WatchQueue.MAX_QUEUE_BYTES + 20_000);
         List<WatchMessage> messages = client.drain();
         long lastRevision = 1;
         for (WatchMessage message : messages.subList(1, messages.size())) {
-            for (WatchEvent event : ((WatchMessage.Events) message).events()) {
+            for (WatchEvent event : WatchClient.events(message)) {
                 assertEquals(++lastRevision, event.revision());
             }
         }
@@ -482,7 +482,7 @@ class WatchTest {
         for (int i = 0; i < 20; i++) fixture.put("k", "" + i);
         for (WatchMessage message : client.drain()) {
             WatchMessage.Events events = (WatchMessage.Events) message;
-            for (WatchEvent event : events.events()) {
+            for (WatchEvent event : WatchClient.events(events)) {
                 assertEquals(++lastRevisionByWatch[(int) events.watchId()], event.revision());
             }
         }
@@ -503,7 +503,7 @@ class WatchTest {
             assertEquals(1, messages.size());
             WatchMessage.Events events = (WatchMessage.Events) messages.getFirst();
             assertEquals(i, events.watchId());
-            assertEquals(fixture.state.revision(), events.events().getFirst().revision());
+            assertEquals(fixture.state.revision(), WatchClient.events(events).getFirst().revision());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.StateReader;
@@ -10,9 +11,7 @@ import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -127,7 +126,8 @@ final class WatchWorkload {
                 case WatchMessage.Events events -> {
                     StringBuilder text = new StringBuilder();
                     long revision = 0;
-                    for (WatchEvent event : events.events()) {
+                    EventCursor cursor = events.events();
+                    for (WatchEvent event; (event = cursor.peek()) != null; cursor.advance()) {
                         if (event.revision() != revision && revision != 0) {
                             workload.checkRevision(machine, revision, text.toString());
                             text.setLength(0);
@@ -140,13 +140,6 @@ final class WatchWorkload {
                         workload.notifyLeaseWorkloadIfDelete(event);
                     }
                     workload.checkRevision(machine, revision, text.toString());
-                }
-                case WatchMessage.LargeEvents(var id, var revision, var cursor, var query) -> {
-                    List<WatchEvent> events = new ArrayList<>();
-                    for (WatchEvent event; (event = cursor.peek()) != null; cursor.advance()) {
-                        events.add(event);
-                    }
-                    handle(new WatchMessage.Events(id, revision, events, query));
                 }
                 case WatchMessage.Compacted(long id, long compactRevision) -> {
                     if (compactRevision <= machine.lastWatchedRevision + 1) {

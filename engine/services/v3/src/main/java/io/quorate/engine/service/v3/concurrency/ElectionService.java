@@ -35,7 +35,6 @@ import io.quorate.engine.state.watch.WatchStream;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.List;
 import java.util.Objects;
 
 /**
@@ -299,17 +298,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                         0,
                         new WatchQuery(
                                 prefix, end, startRevision, false, true, false, false, false));
-                switch (awaitNextMessage(stream)) {
-                    case WatchMessage.Events message ->
-                            leader = message.events().getFirst().decodedKeyValue();
-                    case WatchMessage.LargeEvents message ->
-                            leader =
-                                    Objects.requireNonNull(message.events().peek())
-                                            .decodedKeyValue();
-                    default -> {
-                        return null;
-                    }
-                }
+                if (!(awaitNextMessage(stream) instanceof WatchMessage.Events message)) return null;
+                leader = Objects.requireNonNull(message.events().peek()).decodedKeyValue();
             }
             send(leader.modRevision(), leader);
             return new Leader(leader.key(), leader.modRevision());
@@ -322,44 +312,26 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 boolean isLeader = true;
                 while (isLeader) {
                     isLeader =
-                            switch (awaitNextMessage(stream)) {
-                                case WatchMessage.Events message ->
-                                        sendValues(message.revision(), message.events());
-                                case WatchMessage.LargeEvents message ->
-                                        sendValues(message.revision(), message.events());
-                                default -> false;
-                            };
+                            awaitNextMessage(stream) instanceof WatchMessage.Events message
+                                    && sendValues(message.revision(), message.events());
                 }
             }
         }
 
         /** Sends the values before the first deletion, and returns false if there is one. */
-        private boolean sendValues(long revision, List<WatchEvent> events) {
-            long bytes = events.stream().mapToLong(WatchEvent::bytes).sum();
+        private boolean sendValues(long revision, EventCursor events) {
+            long bytes = events.residentBytes();
             reserve(bytes);
             try {
-                for (WatchEvent event : events) {
-                    if (event.isDelete()) {
-                        return false;
-                    }
+                while (true) {
                     awaitReady();
-                    observer.onNext(leader(revision, event.decodedKeyValue()));
+                    WatchEvent event = events.peek();
+                    if (event == null || event.isDelete()) return event == null;
+                    send(revision, event.decodedKeyValue());
+                    events.advance();
                 }
-                return true;
             } finally {
                 memory.release(bytes);
-            }
-        }
-
-        private boolean sendValues(long revision, EventCursor events) {
-            while (true) {
-                awaitReady();
-                WatchEvent event = events.peek();
-                if (event == null || event.isDelete()) {
-                    return event == null;
-                }
-                send(revision, event.decodedKeyValue());
-                events.advance();
             }
         }
 

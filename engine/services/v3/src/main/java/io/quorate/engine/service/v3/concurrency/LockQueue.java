@@ -204,7 +204,6 @@ public final class LockQueue {
     static boolean queueMayHaveChanged(WatchMessage message) {
         return switch (message) {
             case WatchMessage.Events events -> true;
-            case WatchMessage.LargeEvents events -> true;
             // The events are lost, but the keys can be read again.
             case WatchMessage.Compacted compacted -> true;
             case WatchMessage.Closed closed -> throw EtcdError.STOPPED.exception();

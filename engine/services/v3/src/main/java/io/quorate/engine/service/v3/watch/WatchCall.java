@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3.watch;
 
+import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.service.v3.response.Encoding;
 import com.google.protobuf.UnknownFieldSet;
 
 import io.grpc.Metadata;
@@ -39,8 +41,8 @@ import java.util.concurrent.ScheduledFuture;
  *
  * <p>gRPC callbacks handle requests and never block. All sending happens in {@link #send}, which
  * runs serially on its own thread while there are messages and the client is ready. Messages for a
- * slow client stay in the stream, which bounds them. A large message is sent under flow control as
- * a {@link StreamedWatchResponse}. Messages that are available together are flushed together
+ * slow client stay in the stream, which bounds them. A large message is encoded in pages under flow
+ * control; see {@link EventsField}. Messages that are available together are flushed together
  * ({@link SendBatch}).
  *
  * <p>As in etcd, a client that half-closes still receives events. The call ends when the client
@@ -54,7 +56,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                     .build();
 
     private final WatchService service;
-    private final ServerCall<WatchRequest, EncodedWatchResponse> call;
+    private final ServerCall<WatchRequest, StreamedResponse> call;
     private final WatchStream stream;
     private final CoalescingTask sendTask;
     private final @Nullable CallTrace trace = CallTrace.current();
@@ -82,7 +84,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     WatchCall(
             WatchService service,
             WatchHub watches,
-            ServerCall<WatchRequest, EncodedWatchResponse> call) {
+            ServerCall<WatchRequest, StreamedResponse> call) {
         this.service = service;
         this.call = call;
         this.sendTask = new CoalescingTask(service.sendExecutor(), this::send);
@@ -300,48 +302,34 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
             }
             case WatchMessage.Progress(var id, var revision) ->
                     sendControl(revision, WatchResponse.newBuilder().setWatchId(id), startNanos);
-            case WatchMessage.Events events -> sendEvents(events, startNanos);
-            case WatchMessage.LargeEvents events -> sendEvents(events, fairYield, startNanos);
+            case WatchMessage.Events events -> sendEvents(events, fairYield, startNanos);
             case WatchMessage.Closed closed -> requestClose(GrpcStatuses.status(EtcdError.STOPPED));
         }
     }
 
     private void sendControl(long revision, WatchResponse.Builder fields, long startNanos) {
-        sendResponse(DirectWatchResponse.withoutEvents(service.responses.header(revision), fields));
+        fields.setHeader(service.responses.header(revision));
+        sendResponse(StreamedResponse.of(revision, fields.build()));
         service.sendMetrics.controlLatency.observeNanos(System.nanoTime() - startNanos);
     }
 
-    private void sendEvents(WatchMessage.Events message, long startNanos) {
-        sendResponse(
-                new DirectWatchResponse(
-                        head(message.watchId(), message.revision()), message.events()));
-        onEventsSent(message.watchId(), message.events().size(), startNanos);
-    }
-
-    private void sendEvents(
-            WatchMessage.LargeEvents message, FairYield fairYield, long startNanos) {
-        WatchResponse head = head(message.watchId(), message.revision());
+    private void sendEvents(WatchMessage.Events message, FairYield fairYield, long startNanos) {
+        WatchResponse head =
+                WatchResponse.newBuilder()
+                        .setHeader(service.responses.header(message.revision()))
+                        .setWatchId(message.watchId())
+                        .build();
         long maxBytes = message.query().fragment() ? service.maxFragmentBytes : Long.MAX_VALUE;
         try (EventCursor events = message.events()) {
-            StreamedWatchResponse response;
+            EventsField field;
             do {
-                response = StreamedWatchResponse.next(head, events, maxBytes, fairYield);
-                sendResponse(response);
-                if (response.available() > 0) {
-                    // The call was closed or reset. No later message may follow the lost events.
-                    requestClose(
-                            Status.UNAVAILABLE.withDescription("a watch response was not sent"));
-                }
-            } while (response.isFragment() && closeStatus == null);
+                field = new EventsField(events, head.getSerializedSize(), maxBytes, fairYield);
+                var fields = field.isFragment() ? head.toBuilder().setFragment(true).build() : head;
+                Encoding encoding = new Encoding().add(fields).add(field);
+                sendResponse(StreamedResponse.of(message.revision(), encoding, () -> {}));
+            } while (field.isFragment() && closeStatus == null);
             onEventsSent(message.watchId(), events.count(), startNanos);
         }
-    }
-
-    private WatchResponse head(long watchId, long revision) {
-        return WatchResponse.newBuilder()
-                .setHeader(service.responses.header(revision))
-                .setWatchId(watchId)
-                .build();
     }
 
     private void onEventsSent(long watchId, int eventCount, long startNanos) {
@@ -351,12 +339,19 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         service.sendMetrics.perEventLatency.observeNanos(nanos / eventCount);
     }
 
-    private void sendResponse(EncodedWatchResponse response) {
+    private void sendResponse(StreamedResponse response) {
         if (!headersSent) {
             headersSent = true;
             call.sendHeaders(new Metadata());
         }
         call.sendMessage(response);
+        if (response.available() > 0) {
+            // The call was closed or reset. No later message may follow the lost one.
+            requestClose(
+                    call.isCancelled()
+                            ? GrpcStatuses.status(EtcdError.WATCH_CANCELED)
+                            : Status.UNAVAILABLE.withDescription("a watch response was not sent"));
+        }
     }
 
     private void startProgressTimer() {

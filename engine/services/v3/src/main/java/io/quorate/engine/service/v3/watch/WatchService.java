@@ -3,16 +3,15 @@ package io.quorate.engine.service.v3.watch;
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
+import io.grpc.ServerCall;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.BindableService;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
-import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.config.ServiceSettings;
@@ -35,7 +34,7 @@ import java.util.random.RandomGenerator;
 /**
  * The Watch service. Holds the state shared by all {@link WatchCall}s. It does not extend the
  * generated base class, because responses are encoded without message objects; see {@link
- * EncodedWatchResponse}.
+ * EventsField}.
  */
 public final class WatchService implements BindableService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
@@ -96,17 +95,16 @@ public final class WatchService implements BindableService {
 
     @Override
     public ServerServiceDefinition bindService() {
-        MethodDescriptor<WatchRequest, WatchResponse> generatedMethod = WatchGrpc.getWatchMethod();
-        MethodDescriptor<WatchRequest, EncodedWatchResponse> method =
-                generatedMethod.toBuilder(
-                                generatedMethod.getRequestMarshaller(),
-                                new EncodedWatchResponse.Marshaller())
+        var service =
+                ServerServiceDefinition.builder(WatchGrpc.SERVICE_NAME)
+                        .addMethod(WatchGrpc.getWatchMethod(), (call, headers) -> start(call))
                         .build();
-        ServiceDescriptor service =
-                ServiceDescriptor.newBuilder(WatchGrpc.SERVICE_NAME).addMethod(method).build();
-        return ServerServiceDefinition.builder(service)
-                .addMethod(method, (call, headers) -> new WatchCall(this, watches, call))
-                .build();
+        return StreamedResponse.allowIn(service);
+    }
+
+    @SuppressWarnings("unchecked") // only the marshaller depends on the type of a response
+    private WatchCall start(ServerCall<WatchRequest, ?> call) {
+        return new WatchCall(this, watches, (ServerCall<WatchRequest, StreamedResponse>) call);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.watch;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Metadata;
@@ -82,6 +83,7 @@ final class WatchFanOutTest {
 
         @Override
         public void sendMessage(Object message) {
+            ((StreamedResponse) message).read(new byte[1024], 0, 1024);
             int event = ++messages - WATCHERS;
             if (event == 1) sending.countDown();
             if (event == WATCHERS) streamFinished = true;
