@@ -487,8 +487,9 @@ final class PeerManager implements PeerSender, AutoCloseable {
             } else {
                 warnOnce(memberId, explanation);
             }
-            if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId))
+            if (reason == RejectionReason.REMOVED && mayReportRemoval(memberId)) {
                 shutdown.onRemoved();
+            }
         }
 
         /** A restored member must not yield to a stranger from the cluster that it replaces. */

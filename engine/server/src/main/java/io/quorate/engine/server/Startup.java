@@ -365,7 +365,8 @@ final class Startup {
     }
 
     private static void logPeerAddresses(String message, PeerNetwork network) {
-        for (String address : network.addresses())
+        for (String address : network.addresses()) {
             LOG.log(INFO, message, LogFields.of("address", address));
+        }
     }
 }

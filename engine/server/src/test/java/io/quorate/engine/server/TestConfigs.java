@@ -59,8 +59,9 @@ public final class TestConfigs {
     }
 
     public static ServerConfig withStorage(ServerConfig config, ServerConfig.Storage storage) {
-        for (var plugin : storage.settings().entrySet())
+        for (var plugin : storage.settings().entrySet()) {
             config = withOptions(config, STORAGE_SETTING, plugin.getKey(), plugin.getValue());
+        }
         return config.with(STORAGE_LOG, storage.log())
                 .with(STORAGE_STATE, storage.state())
                 .with(STORAGE_DECORATOR, storage.decorator())

@@ -333,8 +333,9 @@ public final class ServerConfigFactory {
     }
 
     private void checkSecurity() {
-        if (fromFile && values.get(SELF_SIGNED_CERT_VALIDITY) == 0)
+        if (fromFile && values.get(SELF_SIGNED_CERT_VALIDITY) == 0) {
             values = values.with(SELF_SIGNED_CERT_VALIDITY, 1);
+        }
         config().clientTls();
         config().peerTls();
         // No value is set after this, so key files, which may be pipes, are read only once.

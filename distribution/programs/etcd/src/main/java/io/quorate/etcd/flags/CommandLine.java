@@ -39,8 +39,9 @@ public final class CommandLine {
         GoFlags<Setting<?>> goFlags =
                 GoFlags.parse(arguments, SettingCatalog::find, CommandLine::hintForUnknownFlag);
         Configuration values = Configuration.DEFAULT;
-        for (var assignment : goFlags.assignments())
+        for (var assignment : goFlags.assignments()) {
             values = values.with(assignment.flag(), assignment.text());
+        }
         return new Arguments(
                 values, goFlags.remainingArgs().stream().findFirst(), goFlags.helpRequested());
     }

@@ -262,8 +262,9 @@ public final class RaftLoop implements EventLoop {
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
         }
-        if (message.type() == MessageType.PROP && replica.isLeader())
+        if (message.type() == MessageType.PROP && replica.isLeader()) {
             proposals.addForwarded(message);
+        }
         else if (!step(message)) proposals.addDropped(message);
     }
 

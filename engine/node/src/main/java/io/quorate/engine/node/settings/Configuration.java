@@ -50,8 +50,9 @@ public final class Configuration {
                         : value.toString();
         setting.validate(text);
         List<String> texts = new ArrayList<>();
-        if (setting.type().accumulates())
+        if (setting.type().accumulates()) {
             texts.addAll(explicitTexts.getOrDefault(setting, List.of()));
+        }
         if (!text.isEmpty()) texts.add(text);
         Map<Setting<?>, List<String>> copy = new LinkedHashMap<>(explicitTexts);
         copy.put(setting, texts);

@@ -57,8 +57,9 @@ public record PluginOptions(String flag, Map<String, Map<String, String>> byPlug
     public String toString() {
         List<String> masked = new ArrayList<>();
         byPlugin.forEach((plugin, values) -> {
-            for (String key : values.keySet())
+            for (String key : values.keySet()) {
                 masked.add(plugin + "." + key + "=" + Redaction.MASK);
+            }
         });
         return String.join(" ", masked);
     }

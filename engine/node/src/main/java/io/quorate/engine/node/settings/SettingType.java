@@ -121,8 +121,9 @@ public enum SettingType {
             if (text.isEmpty()) return "INFO";
             String level = text.toUpperCase(Locale.ROOT);
             boolean isOneCase = text.equals(level) || text.equals(level.toLowerCase(Locale.ROOT));
-            if (isOneCase && level.matches("DEBUG|INFO|WARN|ERROR|DPANIC|PANIC|FATAL"))
+            if (isOneCase && level.matches("DEBUG|INFO|WARN|ERROR|DPANIC|PANIC|FATAL")) {
                 return level;
+            }
             throw new InvalidValueException("unrecognized level: \"" + text + "\"");
         }
     },

@@ -85,8 +85,9 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
         private Map<String, String> collectSettings(Configuration values) {
             Map<String, String> result = new HashMap<>();
             for (Setting<?> flag : settingFlags) {
-                if (values.isSet(flag))
+                if (values.isSet(flag)) {
                     result.put(settingName(flag.name()), settingValue(values, flag));
+                }
             }
             return result;
         }

@@ -60,8 +60,9 @@ public final class HttpExtensions {
         Map.of("console", ENABLE_CONSOLE, "v2", ENABLE_V2)
                 .forEach((name, setting) -> {
                     boolean isEnabled = config.get(setting);
-                    if (!isEnabled || config.settings().isSet(setting))
+                    if (!isEnabled || config.settings().isSet(setting)) {
                         enabledByName.put(name, isEnabled);
+                    }
                 });
         return enabledByName;
     }
