@@ -33,7 +33,6 @@ public final class ServerMember implements RunningMember {
             String clientUrl,
             String initialCluster,
             String token) {
-
         this.server =
                 EtcdServer.start(
                         ServerConfig.DEFAULT

@@ -6,7 +6,6 @@ import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -185,7 +184,6 @@ class CompactedHistoryTest {
     }
 
     private void start(long quota, NodeConfig config) {
-
         var measuredStore =
                 new ForwardingStateStore(store) {
                     @Override

@@ -3,7 +3,6 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -39,7 +38,6 @@ class QuotaAndDowngradeTest {
     }
 
     private static TestMember start(long quota, SimulatedLog log, StateStore store) {
-
         var config = TestMember.CONFIG.with(QUOTA_BACKEND_BYTES, quota);
         return new TestMember(config, log, store).awaitReady();
     }

@@ -21,7 +21,6 @@ import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_CN;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -67,7 +66,7 @@ class ConfigFileTest {
                         """);
         assertEquals("a", values.text(NAME));
         assertEquals("http://127.0.0.1:1,http://127.0.0.1:2", values.text(LISTEN_CLIENT_URLS));
-        assertEquals(50, values.get(HEARTBEAT_INTERVAL));
+        assertEquals(Duration.ofMillis(50), values.get(HEARTBEAT_INTERVAL));
         assertFalse(values.get(PRE_VOTE));
         assertEquals(Duration.ofSeconds(5), values.get(GRPC_KEEPALIVE_INTERVAL));
         assertEquals(List.of("stderr", "/tmp/x"), values.get(LOG_OUTPUTS));

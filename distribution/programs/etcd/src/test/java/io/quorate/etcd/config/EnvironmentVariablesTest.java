@@ -5,7 +5,6 @@ import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.VERSION;
 import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,6 +20,7 @@ import io.quorate.etcd.logging.CapturedLog;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -36,7 +36,7 @@ class EnvironmentVariablesTest {
         Configuration values =
                 parseWithEnvironment(Map.of("ETCD_NAME", "a", "ETCD_HEARTBEAT_INTERVAL", "50"));
         assertEquals("a", values.text(NAME));
-        assertEquals(50, values.get(HEARTBEAT_INTERVAL));
+        assertEquals(Duration.ofMillis(50), values.get(HEARTBEAT_INTERVAL));
         assertTrue(
                 log.containsLine(
                         "\"level\":\"info\"",

@@ -1,8 +1,7 @@
 package io.quorate.etcd.config;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;

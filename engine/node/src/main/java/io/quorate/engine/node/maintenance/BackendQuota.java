@@ -1,7 +1,6 @@
 package io.quorate.engine.node.maintenance;
 
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
-
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 

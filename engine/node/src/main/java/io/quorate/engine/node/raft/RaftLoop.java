@@ -360,7 +360,6 @@ public final class RaftLoop implements EventLoop {
      * configuration.
      */
     private void campaignIfSoleVoter() {
-
         if (mayCampaign
                 && replica.isSoleVoter()
                 && applied.index() >= initialCommit

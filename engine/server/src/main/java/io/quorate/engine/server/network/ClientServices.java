@@ -120,7 +120,6 @@ public final class ClientServices {
     /** Returns what the extension listeners share with the client listeners. */
     ServiceHostEnv serviceHostEnv(
             ServerTls tls, int maxConnections, CompletableFuture<Void> ready) {
-
         return new ServiceHostEnv(
                 config.get(LISTEN_EXTENSION_URLS),
                 tls.client()

@@ -6,7 +6,6 @@ import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_UR
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
-
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -58,7 +57,6 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
      *     certificate
      */
     public static ServerTls of(ServerConfig config) {
-
         ListenerGroup peerListeners =
                 new ListenerGroup(
                         "peer",

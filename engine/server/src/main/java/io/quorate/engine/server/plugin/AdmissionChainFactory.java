@@ -4,7 +4,6 @@ import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
-
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.ConfigException;
@@ -48,7 +47,6 @@ public final class AdmissionChainFactory {
         SequencedMap<String, AdmissionController> controllers = new LinkedHashMap<>();
         try {
             for (String name : names) {
-
                 open(registry.admission(name), config.get(ADMISSION_SETTING).of(name), controllers);
             }
         } catch (RuntimeException e) {
