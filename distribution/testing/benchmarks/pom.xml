@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-benchmarks</artifactId>
   <name>Quorate distribution/testing/benchmarks</name>
-  <description>Load generator that benchmarks server processes and storage plugins and compares them with etcd.</description>
+  <description>Load generator that benchmarks server processes and compares them with etcd.</description>
 
   <dependencies>
     <dependency>
@@ -23,33 +23,11 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-json</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-api-http-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-storage</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-backends-file</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-backends-xodus</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.httpcomponents.core5</groupId>
-      <artifactId>httpcore5</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -24,10 +24,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-distribution-benchmarks</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-api-http-core</artifactId>
     </dependency>
     <dependency>

@@ -1,5 +1,7 @@
 package io.quorate.benchmarks;
 
+import io.quorate.benchmarks.process.Commands;
+import java.util.List;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 
 import java.io.IOException;
@@ -52,12 +54,7 @@ final class RunMetadata {
 
     /** Returns the first line of {@code --version} that contains a version. */
     private static String readServerVersion(BenchmarkOptions.Server server) throws IOException {
-        Process process =
-                new ProcessBuilder(server.executable().toString(), "--version")
-                        .redirectErrorStream(true)
-                        .start();
-        String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return text.lines()
+        return Commands.run(List.of(server.executable().toString(), "--version")).lines()
                 .map(String::trim)
                 .filter(line -> line.contains("Version"))
                 .findFirst()

@@ -1,5 +1,2 @@
-/**
- * Command line of the benchmark tool. {@code Main} dispatches to a server scenario, a storage
- * benchmark, the full suite or report generation.
- */
+/** Command line of the benchmark tool. */
 package io.quorate.benchmarks;

@@ -1,7 +1,6 @@
 package io.quorate.jmh;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.benchmarks.storage.BenchmarkStorageEnv;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.spi.storage.LogPosition;
@@ -23,7 +22,6 @@ import org.openjdk.jmh.annotations.Warmup;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -44,7 +42,6 @@ public class ApplyBenchmark {
     private final SplittableRandom random = new SplittableRandom(7);
     private final byte[] value = new byte[256];
     private final byte[][] keys = new byte[KEYS][];
-    private BenchmarkStorageEnv storage;
     private StateMachine stateMachine;
     private long index;
 
@@ -59,14 +56,12 @@ public class ApplyBenchmark {
         }
         index = 0;
         // The memory backend does not use its directory.
-        storage = new BenchmarkStorageEnv(new MemoryStorageProvider(), Map.of(), Path.of(""));
-        stateMachine = StateMachine.open(storage.openState());
+        stateMachine = StateMachine.open(new MemoryStorageProvider().openState(new BenchmarkStorageEnv(Path.of(""))));
     }
 
     @TearDown(Level.Iteration)
     public void close() {
         stateMachine.close();
-        storage.close();
     }
 
     @Benchmark

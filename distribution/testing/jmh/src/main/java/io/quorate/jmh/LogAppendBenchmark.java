@@ -1,7 +1,6 @@
 package io.quorate.jmh;
 
 import io.quorate.backend.file.FileStorageProvider;
-import io.quorate.benchmarks.storage.BenchmarkStorageEnv;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
@@ -26,7 +25,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -48,21 +46,18 @@ public class LogAppendBenchmark {
 
     private final byte[] payload = new byte[300];
     private Path directory;
-    private BenchmarkStorageEnv storage;
     private RaftLog log;
 
     @Setup(Level.Trial)
     public void open() throws IOException {
         directory = Files.createTempDirectory("microbenchmark-");
-        storage = new BenchmarkStorageEnv(new FileStorageProvider(), Map.of(), directory);
-        log = storage.openLog();
+        log = new FileStorageProvider().openLog(new BenchmarkStorageEnv(directory));
         log.append(List.of(), new HardState(1, 0, 0)).join();
     }
 
     @TearDown(Level.Trial)
     public void close() throws IOException {
         log.close();
-        storage.close();
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) Files.delete(file);
         }

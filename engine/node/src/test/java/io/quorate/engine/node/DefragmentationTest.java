@@ -24,10 +24,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
-/**
- * Defragmentation does not block requests, unlike in etcd. docs/reference/performance.md compares
- * the maximum put latency of both.
- */
+/** Defragmentation does not block requests, unlike in etcd. */
 @Timeout(120)
 final class DefragmentationTest {
     private static final int KEY_COUNT = 500;

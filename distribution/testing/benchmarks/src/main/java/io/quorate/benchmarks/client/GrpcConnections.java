@@ -25,28 +25,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
  * connection has one platform thread that reads, runs the callbacks, and flushes what they sent in
  * a single write.
  */
-public final class GrpcConnections implements ChannelPool, AutoCloseable {
-    /**
-     * Leaves messages serialized, so that client-side parsing does not count toward the measured
-     * latency.
-     */
-    private static final MethodDescriptor.Marshaller<byte[]> RAW_MARSHALLER =
-            new MethodDescriptor.Marshaller<>() {
-                @Override
-                public InputStream stream(byte[] value) {
-                    return new ByteArrayInputStream(value);
-                }
-
-                @Override
-                public byte[] parse(InputStream stream) {
-                    try {
-                        return stream.readAllBytes();
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                }
-            };
-
+public final class GrpcConnections implements AutoCloseable {
     /** Call options that run callbacks on the connection's reader thread. */
     public static final CallOptions ON_READER_THREAD =
             CallOptions.DEFAULT.withExecutor(Runnable::run);
@@ -122,35 +101,9 @@ public final class GrpcConnections implements ChannelPool, AutoCloseable {
         }
     }
 
-    @Override
-    public Channel channelFor(int clientIndex) {
+    /** Returns the channel for the client with this index. Clients are distributed evenly. */
+public Channel channelFor(int clientIndex) {
         return connections.get(clientIndex % connections.size());
-    }
-
-    public int size() {
-        return connections.size();
-    }
-
-    public static MethodDescriptor<byte[], byte[]> unaryMethod(String fullMethodName) {
-        return method(fullMethodName, MethodDescriptor.MethodType.UNARY);
-    }
-
-    public static MethodDescriptor<byte[], byte[]> bidiStreamingMethod(String fullMethodName) {
-        return method(fullMethodName, MethodDescriptor.MethodType.BIDI_STREAMING);
-    }
-
-    public static MethodDescriptor<byte[], byte[]> serverStreamingMethod(String fullMethodName) {
-        return method(fullMethodName, MethodDescriptor.MethodType.SERVER_STREAMING);
-    }
-
-    private static MethodDescriptor<byte[], byte[]> method(
-            String fullMethodName, MethodDescriptor.MethodType type) {
-        return MethodDescriptor.<byte[], byte[]>newBuilder()
-                .setType(type)
-                .setFullMethodName(fullMethodName)
-                .setRequestMarshaller(RAW_MARSHALLER)
-                .setResponseMarshaller(RAW_MARSHALLER)
-                .build();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.quorate.benchmarks.client;
 
+import io.quorate.api.proto.PutRequest;
 import com.google.protobuf.ByteString;
 
 import java.nio.charset.StandardCharsets;
@@ -17,27 +18,13 @@ import java.util.SplittableRandom;
 public record LoadProfile(
         int connections,
         int clients,
-        int keyBytes,
+        
         int valueBytes,
         int keys,
         int rate,
         int members) {
-    private static final int DEFAULT_KEY_BYTES = 16;
+    private static final int KEY_BYTES = 16;
     private static final int DEFAULT_VALUE_BYTES = 256;
-
-    public LoadProfile {
-        if (keyBytes < Integer.toString(keys).length()) {
-            throw new IllegalArgumentException("--key-bytes is too small for --keys");
-        }
-    }
-
-    public LoadProfile withKeys(int keys) {
-        return new LoadProfile(connections, clients, keyBytes, valueBytes, keys, rate, members);
-    }
-
-    public LoadProfile withClients(int clients) {
-        return new LoadProfile(connections, clients, keyBytes, valueBytes, keys, rate, members);
-    }
 
     /**
      * Returns the profile's name in the results: the client count and any non-default parameters.
@@ -45,7 +32,6 @@ public record LoadProfile(
     public String displayName() {
         StringBuilder name = new StringBuilder(pluralize(clients, "client"));
         if (members > 1) name.append(", ").append(pluralize(members, "member"));
-        if (keyBytes != DEFAULT_KEY_BYTES) name.append(", keys of ").append(keyBytes).append(" B");
         if (valueBytes != DEFAULT_VALUE_BYTES) {
             name.append(String.format(Locale.ROOT, ", values of %,d B", valueBytes));
         }
@@ -59,18 +45,20 @@ public record LoadProfile(
 
     /** Returns the key with this index: its decimal digits, padded with zeros. */
     public ByteString key(long index) {
-        return ByteString.copyFrom(zeroPad(index, keyBytes), StandardCharsets.US_ASCII);
+        String digits = Long.toString(index);
+return ByteString.copyFromUtf8("0".repeat(KEY_BYTES - digits.length()) + digits);
     }
 
     /** Returns an incompressible value that depends only on the index. */
-    public ByteString value(long index) {
+    private ByteString value(long index) {
         byte[] value = new byte[valueBytes];
         new SplittableRandom(index).nextBytes(value);
         return ByteString.copyFrom(value);
     }
 
-    public static String zeroPad(long index, int width) {
-        String digits = Long.toString(index);
-        return "0".repeat(width - digits.length()) + digits;
+
+    /** Returns a request that writes the key and the value with this index. */
+    public PutRequest put(long index) {
+        return PutRequest.newBuilder().setKey(key(index)).setValue(value(index)).build();
     }
 }

@@ -1,5 +1,13 @@
 package io.quorate.benchmarks.client;
 
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.util.concurrent.CompletionException;
+import java.util.function.IntFunction;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
@@ -24,38 +32,57 @@ import java.util.concurrent.TimeUnit;
 
 /** Method descriptors for serialized messages, and helpers for unmeasured RPCs. */
 public final class Rpcs {
+    /**
+     * Leaves messages serialized, so that client-side parsing does not count toward the measured
+     * latency.
+     */
+    private static final MethodDescriptor.Marshaller<byte[]> RAW_MARSHALLER =
+            new MethodDescriptor.Marshaller<>() {
+                @Override
+                public InputStream stream(byte[] value) {
+                    return new ByteArrayInputStream(value);
+                }
+
+                @Override
+                public byte[] parse(InputStream stream) {
+                    try {
+                        return stream.readAllBytes();
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+            };
+
+
     public static final MethodDescriptor<byte[], byte[]> PUT =
-            GrpcConnections.unaryMethod(KVGrpc.getPutMethod().getFullMethodName());
+            serialized(KVGrpc.getPutMethod());
     public static final MethodDescriptor<byte[], byte[]> RANGE =
-            GrpcConnections.unaryMethod(KVGrpc.getRangeMethod().getFullMethodName());
+            serialized(KVGrpc.getRangeMethod());
     public static final MethodDescriptor<byte[], byte[]> DELETE =
-            GrpcConnections.unaryMethod(KVGrpc.getDeleteRangeMethod().getFullMethodName());
+            serialized(KVGrpc.getDeleteRangeMethod());
     public static final MethodDescriptor<byte[], byte[]> TXN =
-            GrpcConnections.unaryMethod(KVGrpc.getTxnMethod().getFullMethodName());
+            serialized(KVGrpc.getTxnMethod());
     public static final MethodDescriptor<byte[], byte[]> COMPACT =
-            GrpcConnections.unaryMethod(KVGrpc.getCompactMethod().getFullMethodName());
-    public static final MethodDescriptor<byte[], byte[]> DEFRAGMENT =
-            GrpcConnections.unaryMethod(MaintenanceGrpc.getDefragmentMethod().getFullMethodName());
+            serialized(KVGrpc.getCompactMethod());
     static final MethodDescriptor<byte[], byte[]> STATUS =
-            GrpcConnections.unaryMethod(MaintenanceGrpc.getStatusMethod().getFullMethodName());
-    public static final MethodDescriptor<byte[], byte[]> HASH_KV =
-            GrpcConnections.unaryMethod(MaintenanceGrpc.getHashKVMethod().getFullMethodName());
-    public static final MethodDescriptor<byte[], byte[]> MEMBER_ADD =
-            GrpcConnections.unaryMethod(ClusterGrpc.getMemberAddMethod().getFullMethodName());
+            serialized(MaintenanceGrpc.getStatusMethod());
 
     public static final MethodDescriptor<byte[], byte[]> WATCH =
-            GrpcConnections.bidiStreamingMethod(WatchGrpc.getWatchMethod().getFullMethodName());
+            serialized(WatchGrpc.getWatchMethod());
     public static final MethodDescriptor<byte[], byte[]> LEASE_GRANT =
-            GrpcConnections.unaryMethod(LeaseGrpc.getLeaseGrantMethod().getFullMethodName());
+            serialized(LeaseGrpc.getLeaseGrantMethod());
 
     /** The keepalive stream, used for a single renewal. */
     public static final MethodDescriptor<byte[], byte[]> LEASE_KEEP_ALIVE =
-            GrpcConnections.unaryMethod(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName());
+            serialized(LeaseGrpc.getLeaseKeepAliveMethod()).toBuilder().setType(MethodDescriptor.MethodType.UNARY).build();
 
     private static final int TIMEOUT_SECONDS = 60;
-    private static final int POPULATE_CONCURRENCY = 256;
 
     private Rpcs() {}
+
+private static MethodDescriptor<byte[], byte[]> serialized(MethodDescriptor<?, ?> method) {
+ return method.toBuilder(RAW_MARSHALLER, RAW_MARSHALLER).build();
+}
 
     /** Makes a blocking unary call and returns the serialized response. */
     public static byte[] call(
@@ -103,13 +130,13 @@ public final class Rpcs {
         }
     }
 
-    /** Returns the store's current revision, using a serializable or a linearizable read. */
-    public static long revision(Channel channel, boolean serializable) {
+    /** Returns the store's current revision, using a serializable read. */
+    public static long revision(Channel channel) {
         byte[] request =
                 RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("0"))
                         .setCountOnly(true)
-                        .setSerializable(serializable)
+                        .setSerializable(true)
                         .build()
                         .toByteArray();
         try {
@@ -119,20 +146,18 @@ public final class Rpcs {
         }
     }
 
-    /** Performs {@code count} puts, cycling through the profile's keys. */
-    public static void populate(GrpcConnections connections, LoadProfile profile, long count) {
-        new RequestLoop(
-                        connections,
-                        PUT,
-                        count,
-                        (int) Math.min(count, POPULATE_CONCURRENCY),
-                        i ->
-                                PutRequest.newBuilder()
-                                        .setKey(profile.key(i % profile.keys()))
-                                        .setValue(profile.value(i))
-                                        .build()
-                                        .toByteArray())
-                .run();
+    /**
+     * Sends the requests with indexes from 0 to {@code count - 1}, at most {@code concurrency} at a time, and waits for them.
+     *
+     * @throws CompletionException if a request fails
+     */
+    public static void callAll(GrpcConnections connections, MethodDescriptor<byte[], byte[]> method, int count, int concurrency, IntFunction<byte[]> requests) {
+        Deque<CompletableFuture<byte[]>> inFlight = new ArrayDeque<>();
+        for (int i = 0; i < count; i++) {
+            if (inFlight.size() == concurrency) inFlight.remove().join();
+            inFlight.add(callAsync(connections.channelFor(i), method, requests.apply(i)));
+        }
+        inFlight.forEach(CompletableFuture::join);
     }
 
     /** Returns the range end for a prefix query. The last byte of the prefix must not be 0xff. */

@@ -1,2 +1,2 @@
-/** Parsed and validated command-line options of the server and storage benchmarks. */
+/** Parsed and validated command-line options. */
 package io.quorate.benchmarks.config;

@@ -13,7 +13,6 @@ import java.util.concurrent.atomic.LongAccumulator;
 public final class MemorySampler implements AutoCloseable {
 
     private static final int INTERVAL_MILLIS = 20;
-    private static final double MIB = 1 << 20;
 
     private final ServerCluster cluster;
     private final LongAccumulator peakResidentBytes = new LongAccumulator(Math::max, 0);
@@ -36,8 +35,8 @@ public final class MemorySampler implements AutoCloseable {
     private void sample() {
         for (int i = 0; i < cluster.size(); i++) {
             try {
-                peakResidentBytes.accumulate(cluster.process(i).peakResidentBytes());
-                peakAnonymousBytes.accumulate(cluster.process(i).anonymousBytes());
+                peakResidentBytes.accumulate(cluster.process(i).stats().peakResidentBytes());
+                peakAnonymousBytes.accumulate(cluster.process(i).stats().anonymousBytes());
             } catch (IOException exited) {
                 // The scenario reports the exit.
             }
@@ -45,28 +44,18 @@ public final class MemorySampler implements AutoCloseable {
     }
 
     /** Adds the peaks and the number of members that have exited to a report. */
-    public void addTo(Report report, String server, String operation, String loadLabel) {
+    public void addTo(Report.Results results) {
         sample();
         int exits = 0;
         for (int i = 0; i < cluster.size(); i++) {
             ServerProcess process = cluster.process(i);
             if (process.isAlive()) continue;
             exits++;
-            System.err.println("a member of " + server + " exited:\n" + process.logTailText());
+            System.err.println("a member exited:\n" + process.logTailText());
         }
-        report.add(server, operation, loadLabel, Report.Metric.EXITS, exits);
-        report.add(
-                server,
-                operation,
-                loadLabel,
-                Report.Metric.PEAK_RSS,
-                peakResidentBytes.get() / MIB);
-        report.add(
-                server,
-                operation,
-                loadLabel,
-                Report.Metric.PEAK_ANONYMOUS,
-                peakAnonymousBytes.get() / MIB);
+results.add(Report.Metric.EXITS, exits);
+results.addBytes(Report.Metric.PEAK_RSS, peakResidentBytes.get());
+results.addBytes(Report.Metric.PEAK_ANONYMOUS, peakAnonymousBytes.get());
     }
 
     @Override

@@ -23,7 +23,7 @@ public record ProcessStats(long pid) {
     }
 
     /** Returns the peak resident set size in bytes. */
-    long peakResidentBytes() throws IOException {
+    public long peakResidentBytes() throws IOException {
         return statusBytes("VmHWM:");
     }
 
@@ -33,7 +33,7 @@ public record ProcessStats(long pid) {
     }
 
     /** Returns the bytes that the process has written to storage. */
-    long writtenBytes() throws IOException {
+    public long writtenBytes() throws IOException {
         return readField("io", "write_bytes:");
     }
 

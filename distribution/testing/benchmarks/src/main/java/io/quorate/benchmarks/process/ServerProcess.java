@@ -1,5 +1,7 @@
 package io.quorate.benchmarks.process;
 
+import java.net.URI;
+import java.io.InputStream;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 
 import java.io.BufferedReader;
@@ -22,7 +24,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** A member that runs in its own process and data directory. */
-public final class ServerProcess implements AutoCloseable {
+public final class ServerProcess  {
     private static final String READY_MESSAGE = "ready to serve client requests";
     private static final int TIMEOUT_SECONDS = 180;
     private static final int LOG_TAIL_LINES = 30;
@@ -32,7 +34,6 @@ public final class ServerProcess implements AutoCloseable {
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final Deque<String> logTail = new ArrayDeque<>();
     private final Process process;
-    private final long startedNanos;
 
     /** A member's name and addresses, which stay the same across restarts. */
     public record Member(
@@ -49,12 +50,8 @@ public final class ServerProcess implements AutoCloseable {
             return scheme + "://127.0.0.1:" + port;
         }
 
-        /** Returns plaintext members with ports that are currently free. */
-        public static List<Member> allocate(int count) {
-            return allocate(count, "http", "http");
-        }
-
-        static List<Member> allocate(int count, String clientScheme, String peerScheme) {
+        /** Returns members with ports that are currently free. */
+static List<Member> allocate(int count, String clientScheme, String peerScheme) {
             List<ServerSocket> sockets = new ArrayList<>();
             try {
                 // Keep all sockets open at once, so that no port is allocated twice.
@@ -80,22 +77,20 @@ public final class ServerProcess implements AutoCloseable {
     /**
      * Starts a member on an empty directory or on the data of an earlier process.
      *
-     * @param commandPrefix arguments that precede the server binary, such as a tracer
      * @param initialCluster the value of {@code --initial-cluster}
-     * @param joinsExistingCluster whether the member joins an existing cluster
      */
     ServerProcess(
             BenchmarkOptions.Server server,
-            List<String> commandPrefix,
+            
             List<String> flags,
             Member member,
             String initialCluster,
-            boolean joinsExistingCluster,
+            
             Path directory)
             throws IOException {
         this.name = server.name();
         this.member = member;
-        List<String> command = new ArrayList<>(commandPrefix);
+        List<String> command = new ArrayList<>();
         command.add(server.executable().toString());
         command.addAll(List.of("--name", member.name()));
         command.addAll(List.of("--data-dir", directory.resolve("data").toString()));
@@ -104,32 +99,14 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(List.of("--listen-peer-urls", member.peerUrl()));
         command.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
         command.addAll(List.of("--initial-cluster", initialCluster));
-        command.addAll(
-                List.of("--initial-cluster-state", joinsExistingCluster ? "existing" : "new"));
-        command.addAll(flags);
+command.addAll(flags);
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
-        startedNanos = System.nanoTime();
         process = builder.start();
         // Do not leak the server if the benchmark is interrupted.
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().unstarted(process::destroyForcibly));
-        // Reading from a pipe would occupy a carrier thread that the virtual client threads need.
-        Thread.ofPlatform().daemon().name("server-output").start(this::readOutput);
-    }
-
-    /** Starts a single-member cluster. */
-    public ServerProcess(
-            BenchmarkOptions.Server server, List<String> flags, Member member, Path directory)
-            throws IOException {
-        this(
-                server,
-                List.of(),
-                flags,
-                member,
-                member.name() + "=" + member.peerUrl(),
-                false,
-                directory);
+Thread.ofPlatform().daemon().name("server-output").start(this::readOutput);
     }
 
     private void readOutput() {
@@ -164,11 +141,6 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Returns the {@link System#nanoTime()} at which the process was started. */
-    public long startedNanos() {
-        return startedNanos;
-    }
-
     public int clientPort() {
         return member.clientPort();
     }
@@ -179,35 +151,12 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Returns the member's fsync counters from its metrics. */
     DiskCounters diskCounters() throws IOException {
-        return DiskCounters.fromMetrics(MetricsSnapshot.scrape(member.clientPort()));
+        try (InputStream in = URI.create(member.clientUrl() + "/metrics").toURL().openStream()) {
+return DiskCounters.fromMetrics(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+}
     }
 
-    /** Returns the user and system CPU time so far, in nanoseconds. */
-    public long cpuNanos() throws IOException {
-        return stats().cpuNanos();
-    }
-
-    /** Returns the resident set size in bytes. */
-    public long residentBytes() throws IOException {
-        return stats().residentBytes();
-    }
-
-    /** Returns the peak resident set size in bytes. */
-    long peakResidentBytes() throws IOException {
-        return stats().peakResidentBytes();
-    }
-
-    /** Returns the resident memory that is not backed by a file, in bytes. */
-    long anonymousBytes() throws IOException {
-        return stats().anonymousBytes();
-    }
-
-    /** Returns the bytes that the process has written to storage. */
-    long writtenBytes() throws IOException {
-        return stats().writtenBytes();
-    }
-
-    private ProcessStats stats() {
+    ProcessStats stats() {
         return new ProcessStats(process.pid());
     }
 
@@ -216,20 +165,6 @@ public final class ServerProcess implements AutoCloseable {
         process.toHandle().destroyForcibly();
         try {
             process.waitFor();
-        } catch (InterruptedException e) {
-            throw new IOException(e);
-        }
-    }
-
-    @Override
-    public void close() throws IOException {
-        // Process.destroy() would close the output pipe, and SIGPIPE would preempt the graceful
-        // shutdown.
-        process.toHandle().destroy();
-        try {
-            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly().waitFor();
-            }
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

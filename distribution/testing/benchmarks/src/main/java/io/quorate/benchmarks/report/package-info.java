@@ -1,2 +1,2 @@
-/** Collects benchmark results, stores them as JSON, and renders them as text or Markdown tables. */
+/** Collects benchmark results, and renders them as a text table or as JSON. */
 package io.quorate.benchmarks.report;

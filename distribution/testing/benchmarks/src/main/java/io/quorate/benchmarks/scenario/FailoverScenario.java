@@ -34,7 +34,7 @@ import java.util.function.Consumer;
  * of the result, and a server is not penalized for the requests that it forwards to the dead
  * leader. One cluster has plaintext peer connections, and another mutual TLS.
  */
-final class FailoverScenario {
+public final class FailoverScenario {
     private static final ByteString KEY = ByteString.copyFromUtf8("failover");
     private static final byte[] PUT_REQUEST =
             PutRequest.newBuilder().setKey(KEY).setValue(KEY).build().toByteArray();
@@ -45,10 +45,10 @@ final class FailoverScenario {
 
     private FailoverScenario() {}
 
-    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    public static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         String loadLabel = LoadProfile.pluralize(options.members(), "member");
-        measure(new ServerCluster(options, server), loadLabel, options, server, report);
+        measure(ServerCluster.plaintext(options, server), loadLabel, options, server, report);
         Path directory = Files.createTempDirectory(options.directory(), "certificate-");
         try {
             var tls = SelfSignedCertificate.generate(directory);
@@ -77,16 +77,10 @@ final class FailoverScenario {
                 // Lets all members learn the leader, and the previously killed member catch up.
                 Sleep.millis(options.warmUp().toMillis());
                 Outage outage = killLeaderAndMeasureOutage(cluster, leaderIndex, options.members());
-                report.add(
-                        server.name(),
-                        "failover, first put",
-                        loadLabel,
+                report.resultsOf(server.name(), "failover, first put", loadLabel).add(
                         Report.Metric.MILLIS,
                         outage.putNanos / 1e6);
-                report.add(
-                        server.name(),
-                        "failover, first read",
-                        loadLabel,
+                report.resultsOf(server.name(), "failover, first read", loadLabel).add(
                         Report.Metric.MILLIS,
                         outage.readNanos / 1e6);
                 cluster.restart(leaderIndex);
@@ -116,11 +110,9 @@ final class FailoverScenario {
                     throw new IOException("no leader was elected within " + TIMEOUT_SECONDS + " s");
                 }
                 for (int i = 0; i < ports.size(); i++) {
-                    sendProbes(
-                            survivorConnections.channelFor(i),
-                            start,
-                            firstPutNanos,
-                            firstReadNanos);
+Channel channel = survivorConnections.channelFor(i);
+Rpcs.callAsync(channel, Rpcs.PUT, PUT_REQUEST).thenRun(() -> firstPutNanos.complete(System.nanoTime() - start));
+Rpcs.callAsync(channel, Rpcs.RANGE, RANGE_REQUEST).thenRun(() -> firstReadNanos.complete(System.nanoTime() - start));
                 }
                 Sleep.millis(PROBE_INTERVAL_MILLIS);
             }
@@ -128,16 +120,4 @@ final class FailoverScenario {
         }
     }
 
-    private static void sendProbes(
-            Channel channel,
-            long start,
-            CompletableFuture<Long> firstPutNanos,
-            CompletableFuture<Long> firstReadNanos) {
-        Consumer<CompletableFuture<Long>> recordElapsed =
-                result -> result.complete(System.nanoTime() - start);
-        Rpcs.callAsync(channel, Rpcs.PUT, PUT_REQUEST)
-                .thenAccept(response -> recordElapsed.accept(firstPutNanos));
-        Rpcs.callAsync(channel, Rpcs.RANGE, RANGE_REQUEST)
-                .thenAccept(response -> recordElapsed.accept(firstReadNanos));
-    }
 }

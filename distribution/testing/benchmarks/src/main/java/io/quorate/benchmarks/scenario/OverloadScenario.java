@@ -1,5 +1,6 @@
 package io.quorate.benchmarks.scenario;
 
+import io.quorate.benchmarks.report.Report.Metric;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Channel;
@@ -48,7 +49,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * election should occur and no lease should expire. The history is compacted regularly, so the
  * scenario fails if the cluster raises NOSPACE.
  */
-final class OverloadScenario {
+public final class OverloadScenario {
 
     private static final PrefixData LISTED = new PrefixData("list/", 6_000, 10_000);
     private static final PrefixData DELETED = new PrefixData("delete/", 1_400, 100_000);
@@ -96,16 +97,16 @@ final class OverloadScenario {
         this.endNanos = endNanos;
     }
 
-    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    public static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         String name = server.name();
-        try (ServerCluster cluster = new ServerCluster(options, server);
+        try (ServerCluster cluster = ServerCluster.plaintext(options, server);
                 MemorySampler memory = new MemorySampler(cluster)) {
             int port = cluster.process((cluster.awaitLeader() + 1) % cluster.size()).clientPort();
             try (GrpcConnections connections = new GrpcConnections(port, 8)) {
                 Channel channel = connections.channelFor(0);
                 LISTED.write(connections);
-                new PrefixData("key/", options.profile().keys(), 100).write(connections);
+                new PrefixData("key/", options.keys(), 100).write(connections);
                 long term = Rpcs.status(channel).getRaftTerm();
 
                 var scenario =
@@ -114,48 +115,38 @@ final class OverloadScenario {
                                 connections,
                                 System.nanoTime() + options.duration().toNanos());
                 scenario.run();
-                scenario.countsByWorkload.forEach((workload, counts) -> {
-                    report.add(name, workload, "", Report.Metric.COMPLETED, counts.completed.get());
-                    report.add(name, workload, "", Report.Metric.FAILED, counts.failed.get());
-                });
-                report.add(
-                        name,
-                        "lease renewal",
-                        "",
-                        Report.Metric.MAX,
-                        scenario.slowestRenewalNanos.get() / 1000);
-                memory.addTo(report, name, "overload", "");
-                report.add(
-                        name,
-                        "overload",
-                        "",
-                        Report.Metric.PEAK_IN_USE,
-                        scenario.peakBytesInUse.get() >> 20);
-                report.add(
-                        name,
-                        "overload",
-                        "",
-                        Report.Metric.PEAK_ON_DISK,
-                        scenario.peakBytesOnDisk.get() >> 20);
-                if (cluster.allAlive()) {
-                    requireNoSpaceAlarmAbsent(Rpcs.status(channel));
-                    report.add(
-                            name,
-                            "overload",
-                            "",
-                            Report.Metric.LOST_LEASES,
-                            scenario.lostLeases.size());
-                    report.add(
-                            name,
-                            "overload",
-                            "",
-                            Report.Metric.ELECTIONS,
-                            Rpcs.status(channel).getRaftTerm() - term);
-                }
-            }
-            CapacityScenarios.measureRestart(cluster, memory, server, report, "");
-        }
-    }
+scenario.countsByWorkload.forEach((workload, counts) -> {
+ Report.Results results = report.resultsOf(name, workload, "");
+ results.add(Metric.COMPLETED, counts.completed.get());
+ results.add(Metric.FAILED, counts.failed.get());
+});
+report.resultsOf(name, "lease renewal", "").add(Metric.MAX, scenario.slowestRenewalNanos.get() / 1e3);
+Report.Results overload = report.resultsOf(name, "overload", "");
+memory.addTo(overload);
+overload.addBytes(Metric.PEAK_IN_USE, scenario.peakBytesInUse.get());
+overload.addBytes(Metric.PEAK_ON_DISK, scenario.peakBytesOnDisk.get());
+if (cluster.allAlive()) {
+ StatusResponse status = Rpcs.status(channel);
+ requireNoSpaceAlarmAbsent(status);
+ overload.add(Metric.LOST_LEASES, scenario.lostLeases.size());
+ overload.add(Metric.ELECTIONS, status.getRaftTerm() - term);
+}
+}
+measureRestart(cluster, memory, report.resultsOf(name, "restart", ""));
+}
+}
+
+/** Kills all members and starts them again. */
+private static void measureRestart(ServerCluster cluster, MemorySampler memory, Report.Results results) {
+ long start = System.nanoTime();
+ try {
+  cluster.killAndRestartAll();
+  results.add(Metric.MILLIS, (System.nanoTime() - start) / 1e6);
+ } catch (IOException e) {
+  System.err.println(e.getMessage());
+ }
+ memory.addTo(results);
+}
 
     /** Nothing disarms an alarm, so the final status shows any that was raised. */
     private static void requireNoSpaceAlarmAbsent(StatusResponse status) throws IOException {
@@ -331,7 +322,7 @@ final class OverloadScenario {
     private void compact() {
         Channel channel = connections.channelFor(0);
         long compactRevision = oldRevision;
-        oldRevision = Rpcs.revision(channel, true);
+        oldRevision = Rpcs.revision(channel);
         Rpcs.call(
                 channel,
                 Rpcs.COMPACT,

@@ -1,5 +1,6 @@
 package io.quorate.benchmarks.scenario;
 
+import io.quorate.benchmarks.process.ProcessStats;
 import io.quorate.benchmarks.client.LoadProfile;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.process.Commands;
@@ -26,15 +27,13 @@ import java.util.stream.IntStream;
  * workload and its output format are defined in {@code src/main/go/main.go}. Requires the {@code
  * go} and {@code openssl} commands.
  */
-final class ProductionScenario {
+public final class ProductionScenario {
     /** Phases with fewer operations are reported without latency quantiles. */
     private static final int MIN_OPERATIONS_FOR_QUANTILES = 100;
 
-    private static final double MEBIBYTE = 1 << 20;
-
     private ProductionScenario() {}
 
-    static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    public static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         Path program = buildClient();
         Path directory = Files.createTempDirectory(options.directory(), "benchmark-");
@@ -42,7 +41,7 @@ final class ProductionScenario {
             SelfSignedCertificate tls = SelfSignedCertificate.generate(directory);
             try (ServerCluster cluster = ServerCluster.withMutualTls(options, server, tls)) {
                 Sleep.millis(options.warmUp().toMillis());
-                int objects = options.profile().keys();
+                int objects = options.keys();
                 Process client =
                         new ProcessBuilder(
                                         program.toString(),
@@ -58,11 +57,9 @@ final class ProductionScenario {
                 } finally {
                     client.destroyForcibly();
                 }
-                double perMember = MEBIBYTE * cluster.size();
-                double peak = cluster.peakResidentBytes() / perMember;
-                double written = cluster.writtenBytes() / perMember;
-                report.add(server.name(), "per member", load, Metric.PEAK_RSS, peak);
-                report.add(server.name(), "per member", load, Metric.DISK_WRITES, written);
+Report.Results perMember = report.resultsOf(server.name(), "per member", load);
+perMember.addBytes(Metric.PEAK_RSS, cluster.sum(ProcessStats::peakResidentBytes) / cluster.size());
+perMember.addBytes(Metric.DISK_WRITES, cluster.sum(ProcessStats::writtenBytes) / cluster.size());
             }
         } finally {
             ServerProcess.deleteRecursively(directory);
@@ -90,19 +87,19 @@ final class ProductionScenario {
             throws IOException {
         try (BufferedReader lines = client.inputReader(StandardCharsets.UTF_8);
                 OutputStream acknowledgements = client.getOutputStream()) {
-            long cpuNanos = cluster.cpuNanos();
+            long cpuNanos = cluster.sum(ProcessStats::cpuNanos);
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                double cpuMillis = (cluster.cpuNanos() - cpuNanos) / 1e6;
+                double cpuMillis = (cluster.sum(ProcessStats::cpuNanos) - cpuNanos) / 1e6;
                 String[] fields = line.split("\t");
-                String phase = fields[0];
-                report.add(server, phase, load, Metric.MILLIS, Long.parseLong(fields[1]) / 1e6);
-                report.add(server, phase, load, Metric.SERVER_CPU, cpuMillis);
+                Report.Results phase = report.resultsOf(server, fields[0], load);
+                phase.add(Metric.MILLIS, Long.parseLong(fields[1]) / 1e6);
+                phase.add(Metric.SERVER_CPU, cpuMillis);
                 Histogram latencies = new Histogram();
                 for (int i = 2; i < fields.length; i++) latencies.record(Long.parseLong(fields[i]));
                 if (latencies.count() >= MIN_OPERATIONS_FOR_QUANTILES) {
-                    report.add(server, phase, load, Metric.P99, latencies.quantile(0.99) / 1e3);
+                    phase.add(Metric.P99, latencies.quantile(0.99) / 1e3);
                 }
-                cpuNanos = cluster.cpuNanos();
+                cpuNanos = cluster.sum(ProcessStats::cpuNanos);
                 acknowledgements.write('\n');
                 acknowledgements.flush();
             }

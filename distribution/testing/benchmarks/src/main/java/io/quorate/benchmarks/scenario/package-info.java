@@ -1,5 +1,2 @@
-/**
- * One benchmark per command (load, failover, compaction and so on). {@code BenchmarkRunner} runs a
- * scenario against each server in alternating rounds.
- */
+/** One benchmark per command. Each measures one server for one round, in new processes. */
 package io.quorate.benchmarks.scenario;

@@ -26,17 +26,8 @@ public final class Histogram {
         return values.getTotalCount();
     }
 
-    /** Returns the number of latencies in buckets above that of the given latency. */
-    public long countAbove(long nanos) {
-        return values.getCountBetweenValues(values.nextNonEquivalentValue(nanos), max);
-    }
-
     public long max() {
         return max;
-    }
-
-    public long mean() {
-        return Math.round(values.getMean());
     }
 
     /** Returns the latency at a quantile between 0 and 1. */

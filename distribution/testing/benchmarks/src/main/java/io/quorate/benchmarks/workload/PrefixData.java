@@ -9,8 +9,8 @@ import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchRequest;
-import io.quorate.benchmarks.client.ChannelPool;
-import io.quorate.benchmarks.client.RequestLoop;
+import io.quorate.benchmarks.client.GrpcConnections;
+
 import io.quorate.benchmarks.client.Rpcs;
 
 import java.util.HexFormat;
@@ -30,9 +30,9 @@ public record PrefixData(String prefix, int keys, int valueBytes) {
     private static final int CONCURRENCY = 4;
 
     /** Writes all keys. */
-    public void write(ChannelPool channels) {
+    public void write(GrpcConnections connections) {
         int txnCount = Math.ceilDiv(keys, keysPerTxn());
-        new RequestLoop(channels, Rpcs.TXN, txnCount, CONCURRENCY, this::writeRequest).run();
+        Rpcs.callAll(connections, Rpcs.TXN, txnCount, CONCURRENCY, this::writeRequest);
     }
 
     public int keysPerTxn() {

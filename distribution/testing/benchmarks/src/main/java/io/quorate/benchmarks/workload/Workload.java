@@ -1,77 +1,78 @@
 package io.quorate.benchmarks.workload;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+
 import io.grpc.MethodDescriptor;
-import io.quorate.benchmarks.client.ChannelPool;
+import io.quorate.api.proto.RangeRequest;
+import io.quorate.api.proto.RequestOp;
+import io.quorate.api.proto.TxnRequest;
 import io.quorate.benchmarks.client.LoadProfile;
-import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.client.Rpcs;
 
-import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** A mix of unary requests. Each measurement uses a new instance. */
-public interface Workload {
-    enum Kind {
-        PUT,
-        RANGE,
-        SERIALIZABLE,
-        PREFIX,
-        TXN,
-        KUBERNETES;
+/** The requests of the {@code load} scenario. They do not depend on responses. */
+public enum Workload {
+    PUT,
 
-        public static Kind fromLabel(String name) {
-            return Arrays.stream(values())
-                    .filter(kind -> kind.label().equals(name))
-                    .findAny()
-                    .orElseThrow(() ->
-                            new IllegalArgumentException(
-                                    "unknown workload " + name + " (available: " + labels() + ")"));
-        }
+    /** Linearizable reads of one key. */
+    RANGE,
 
-        private static String labels() {
-            return Arrays.stream(values()).map(Kind::label).collect(Collectors.joining(", "));
-        }
+    /** Serializable reads of one key. */
+    SERIALIZABLE,
 
-        public String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+    /** Linearizable reads of {@link #KEYS_PER_PREFIX} keys. */
+    PREFIX,
 
-        public Workload create(LoadProfile profile) {
-            return switch (this) {
-                case PUT -> PrecomputedWorkload.put(profile);
-                case RANGE -> PrecomputedWorkload.range(profile, false);
-                case SERIALIZABLE -> PrecomputedWorkload.range(profile, true);
-                case PREFIX -> PrecomputedWorkload.prefix(profile);
-                case TXN -> PrecomputedWorkload.txn(profile);
-                case KUBERNETES -> new KubernetesWorkload(profile);
-            };
-        }
+    /** Transactions, half of which read a key and half of which put it. */
+    TXN;
+
+    public static final int KEYS_PER_PREFIX = 1_000;
+    private static final int PREFIX_DIGITS = 3;
+
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Produces the requests of one client. Used by one thread at a time. */
-    interface RequestSource {
-        /** Returns the next serialized request. */
-        byte[] next();
-
-        /** Returns the method of the most recent request. */
-        MethodDescriptor<byte[], byte[]> method();
-
-        /** Receives the response to the most recent request. */
-        default void onResponse(byte[] response) {}
+    MethodDescriptor<byte[], byte[]> method() {
+        return switch (this) {
+            case PUT -> Rpcs.PUT;
+            case RANGE, SERIALIZABLE, PREFIX -> Rpcs.RANGE;
+            case TXN -> Rpcs.TXN;
+        };
     }
 
-    RequestSource newRequestSource(int client);
+    /** Returns all distinct requests, serialized in advance to keep client overhead low. */
+    List<byte[]> requests(LoadProfile profile) {
+        int count =
+                switch (this) {
+                    case PUT, RANGE, SERIALIZABLE -> profile.keys();
+                    case PREFIX -> profile.keys() / KEYS_PER_PREFIX;
+                    case TXN -> 2 * profile.keys();
+                };
+        return IntStream.range(0, count).mapToObj(i -> request(profile, i).toByteArray()).toList();
+    }
 
-    /** Prepares data and starts background activity, such as a watch, before the first request. */
-    default void start(ChannelPool channels, CompletableFuture<Void> failed) {}
-
-    /** Enables or disables recording of the background activity. */
-    default void setMeasuring(boolean measuring) {}
-
-    /** Returns the latencies of the background activity by operation name. */
-    default Map<String, Histogram> additionalLatencies() {
-        return Map.of();
+    private Message request(LoadProfile profile, int index) {
+        RangeRequest.Builder range = RangeRequest.newBuilder();
+        return switch (this) {
+            case PUT -> profile.put(index);
+            case RANGE -> range.setKey(profile.key(index)).build();
+            case SERIALIZABLE -> range.setKey(profile.key(index)).setSerializable(true).build();
+            case PREFIX -> {
+                ByteString firstKey = profile.key((long) index * KEYS_PER_PREFIX);
+                ByteString prefix = firstKey.substring(0, firstKey.size() - PREFIX_DIGITS);
+                yield range.setKey(prefix).setRangeEnd(Rpcs.prefixEnd(prefix)).build();
+            }
+            case TXN -> {
+                RequestOp.Builder operation = RequestOp.newBuilder();
+                if (index % 2 == 0) operation.setRequestPut(profile.put(index / 2));
+                else operation.setRequestRange(range.setKey(profile.key(index / 2)));
+                yield TxnRequest.newBuilder().addSuccess(operation).build();
+            }
+        };
     }
 }

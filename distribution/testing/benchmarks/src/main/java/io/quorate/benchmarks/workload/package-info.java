@@ -1,6 +1,2 @@
-/**
- * Load generators (unary RPCs, watches, lease keep-alives, the v2 API) and the request mixes that
- * they send. A generator starts in its constructor and records latencies only during the
- * measurement window.
- */
+/** The load generator, and the requests that the scenarios send. */
 package io.quorate.benchmarks.workload;

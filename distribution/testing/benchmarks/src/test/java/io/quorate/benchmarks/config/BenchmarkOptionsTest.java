@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.benchmarks.client.LoadProfile;
-import io.quorate.benchmarks.storage.StateStoreBenchmark;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +26,7 @@ final class BenchmarkOptionsTest {
         assertEquals(
                 List.of(new BenchmarkOptions.Server("quorate", Path.of("bin/etcd"))),
                 options.servers());
-        assertEquals(List.of(new LoadProfile(4, 64, 16, 256, 10_000, 0, 1)), options.profiles());
+        assertEquals(List.of(new LoadProfile(4, 64, 256, 10_000, 0, 1)), options.profiles());
         assertEquals(Duration.ofSeconds(5), options.warmUp());
         assertEquals(Duration.ofSeconds(10), options.duration());
         assertEquals(3, options.rounds());
@@ -45,21 +44,7 @@ final class BenchmarkOptionsTest {
                         "1 client, values of 1,024 B",
                         "100 clients, values of 1,024 B"),
                 options.profiles().stream().map(LoadProfile::displayName).toList());
-        assertEquals(1, options.profile().connections());
-    }
-
-    @Test
-    void everyScenarioHasDurationEstimate() {
-        for (BenchmarkOptions.Mode mode : BenchmarkOptions.Mode.values()) {
-            BenchmarkOptions options = parse(mode.command() + " --server a=b");
-            assertEquals(mode, options.mode());
-            // The measurement window alone can be ten minutes.
-            int maxSeconds = options.duration().toMinutes() == 10 ? 900 : 600;
-            assertTrue(
-                    options.estimatedRoundSeconds() > 0
-                            && options.estimatedRoundSeconds() < maxSeconds,
-                    mode.command());
-        }
+        assertEquals(1, options.profiles().getFirst().connections());
     }
 
     @Test
@@ -89,11 +74,10 @@ final class BenchmarkOptionsTest {
                 "load --server a=1 --clients many                | --clients must be a number",
                 "load --server a=1 --clients 0                   | --clients must be at least 1",
                 "load --server a=1 --client 1                    | unknown option --client",
-                "load --server a=1 --keys 1000000 --key-bytes 6  | --key-bytes is too small",
                 "load --server a=1 --workloads put,get           | unknown workload get (available:"
                         + " put",
                 "load --server a=1 --workloads prefix --keys 999 | --keys 1000 or more",
-                "load --server a=1 --target some                 | --target must be all or leader",
+                "load --server a=1 --target some                 | unknown target some",
                 "failover --server a=1 --members 2               | at least 3 members",
             })
     void invalidCommandLineIsRejected(String line, String message) {
@@ -101,13 +85,4 @@ final class BenchmarkOptionsTest {
         assertTrue(thrown.getMessage().contains(message), thrown.getMessage());
     }
 
-    @Test
-    void unknownBackendErrorListsInstalledPlugins() {
-        StorageOptions options = StorageOptions.parse(List.of("--backend", "fiel"));
-        Exception thrown =
-                assertThrows(
-                        IllegalArgumentException.class, () -> StateStoreBenchmark.run(options));
-        String message = thrown.getMessage();
-        assertTrue(message.startsWith("unknown storage plugin \"fiel\"; found: file, "), message);
-    }
 }

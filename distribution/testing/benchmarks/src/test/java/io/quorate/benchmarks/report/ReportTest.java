@@ -1,10 +1,10 @@
 package io.quorate.benchmarks.report;
 
+import io.quorate.api.common.JsonReader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.benchmarks.process.DiskCounters;
-import io.quorate.benchmarks.process.MetricsSnapshot;
 import io.quorate.benchmarks.timing.OpenLoopSchedule;
 
 import org.junit.jupiter.api.Test;
@@ -20,8 +20,8 @@ final class ReportTest {
     void ratiosAreComputedPerRound() {
         Report report = new Report(List.of("quorate", "etcd"));
         for (double[] round : new double[][] {{10, 5}, {30, 10}, {4, 4}}) {
-            report.add("quorate", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, round[0]);
-            report.add("etcd", "put", "1 client", Report.Metric.REQUESTS_PER_SECOND, round[1]);
+            report.resultsOf("quorate", "put", "1 client").add(Report.Metric.REQUESTS_PER_SECOND, round[0]);
+            report.resultsOf("etcd", "put", "1 client").add(Report.Metric.REQUESTS_PER_SECOND, round[1]);
         }
         String row = report.toTextTable().lines().skip(1).findFirst().orElseThrow();
         assertTrue(row.startsWith("put, 1 client"), row);
@@ -30,10 +30,18 @@ final class ReportTest {
     }
 
     @Test
-    void zeroDivisorYieldsNoRatio() {
+void jsonHoldsMetadataAndValuesOfEveryRound() {
+ Report report = new Report(List.of("quorate"));
+ report.resultsOf("quorate", "put", "1 client").addBytes(Report.Metric.RSS, 1 << 19);
+ report.resultsOf("quorate", "put", "1 client").addBytes(Report.Metric.RSS, 10 << 20);
+ var row = Map.of("operation", "put", "load", "1 client", "metric", "RSS MiB", "values", Map.of("quorate", List.of(0.5, 10.0)));
+ assertEquals(Map.of("command", "load", "results", List.of(row)), JsonReader.parse(report.json(Map.of("command", "load"))));
+}
+
+@Test void zeroDivisorYieldsNoRatio() {
         Report report = new Report(List.of("quorate", "etcd"));
-        report.add("quorate", "range", "", Report.Metric.LOG_SYNCS, 1);
-        report.add("etcd", "range", "", Report.Metric.LOG_SYNCS, 0);
+        report.resultsOf("quorate", "range", "").add(Report.Metric.LOG_SYNCS, 1);
+        report.resultsOf("etcd", "range", "").add(Report.Metric.LOG_SYNCS, 0);
         assertTrue(report.toTextTable().contains("log fsyncs/request"));
         assertTrue(!report.json(Map.of()).contains("\"ratio\""), report.json(Map.of()));
     }
@@ -42,14 +50,13 @@ final class ReportTest {
     void fsyncCountsAreParsedFromMetrics() {
         DiskCounters counters =
                 DiskCounters.fromMetrics(
-                        new MetricsSnapshot(
-                                List.of(
+                        String.join("\n",
                                         "# TYPE etcd_disk_wal_fsync_duration_seconds histogram",
                                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"}"
                                                 + " 3",
                                         "etcd_disk_wal_fsync_duration_seconds_sum 0.25",
                                         "etcd_disk_wal_fsync_duration_seconds_count 1.2e+06",
-                                        "etcd_debugging_disk_backend_commit_write_duration_seconds_count 7")));
+                                        "etcd_debugging_disk_backend_commit_write_duration_seconds_count 7"));
         assertEquals(new DiskCounters(1_200_000, 7), counters);
         assertEquals(new DiskCounters(0, 0), counters.since(counters));
     }
@@ -62,20 +69,4 @@ final class ReportTest {
         assertEquals(1_000 + 1_000_000_000_000L, schedule.dueNanos(3_000));
     }
 
-    @Test
-    void progressPrintsOneLinePerStepWithoutTerminal() {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        PrintStream printStream = new PrintStream(out, true, StandardCharsets.UTF_8);
-        try (ProgressDisplay progress = new ProgressDisplay(printStream, false, 40, 3_600)) {
-            progress.startStep(10, "first");
-            progress.startStep(10, "second");
-            progress.skip(10);
-            progress.startStep(10, "last");
-        }
-        List<String> lines = out.toString(StandardCharsets.UTF_8).lines().toList();
-        assertEquals(3, lines.size());
-        assertTrue(lines.get(0).contains("   0 % ") && lines.get(0).endsWith("first"));
-        assertTrue(lines.get(1).startsWith("[#######---"), lines.get(1));
-        assertTrue(lines.get(2).contains(" 75 % "), lines.get(2));
-    }
 }

@@ -13,7 +13,6 @@ final class HistogramTest {
             histogram.record(nanos);
             histogram.record(1L << 41);
             assertEquals(nanos, histogram.quantile(0.5), nanos * 0.01);
-            assertEquals(1, histogram.countAbove(nanos));
         }
     }
 
