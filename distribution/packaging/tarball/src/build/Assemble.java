@@ -29,12 +29,8 @@ import java.util.zip.ZipOutputStream;
  * {@code true} to record the caches.
  */
 public final class Assemble {
-    /** The programs with an AOT cache, each with its script and subcommand. */
-    private static final Map<String, List<String>> CACHED_PROGRAMS =
-            Map.of(
-                    "etcd", List.of("etcd"),
-                    "etcd-gateway", List.of("etcd", "gateway"),
-                    "etcdctl", List.of("etcdctl"));
+    /** The programs with an AOT cache. */
+    private static final List<String> CACHED_PROGRAMS = List.of("etcd", "etcdctl");
 
     public static void main(String[] args) throws Exception {
         Path staticFiles = Path.of(args[0]);
@@ -225,10 +221,9 @@ public final class Assemble {
         Map<String, String> environment =
                 Map.of("JAVA_HOME", System.getProperty("java.home"), "QUORATE_AOT", "record");
         try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (var program : CACHED_PROGRAMS.entrySet()) {
-                Files.deleteIfExists(home.resolve("lib/" + program.getKey() + ".aot.stamp"));
-                List<String> command = new ArrayList<>(program.getValue());
-                command.set(0, home.resolve("bin/" + command.getFirst()).toString());
+            for (String program : CACHED_PROGRAMS) {
+                Files.deleteIfExists(home.resolve("lib/" + program + ".aot.stamp"));
+                List<String> command = List.of(home.resolve("bin/" + program).toString());
                 executor.execute(() -> {
                     try {
                         runCommand(command, environment);

@@ -5,7 +5,6 @@ import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.ProcessName;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.etcdctl.connection.ClientThreads;
 import io.quorate.etcdctl.v2.EtcdctlV2;
 
 import java.util.HashMap;
@@ -24,7 +23,6 @@ public final class Main {
         ProcessName.set("etcdctl");
         NetworkDefaults.apply();
         int code = run(Terminal.ofProcess(), environment(), Program.rawArguments(args));
-        ClientThreads.awaitTermination();
         Runtime.getRuntime().halt(code);
     }
 

@@ -1,5 +1,11 @@
 package io.quorate.etcdctl;
 
+import static java.util.Objects.requireNonNull;
+import io.quorate.api.client.Keys;
+import io.grpc.stub.ServerCalls;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import java.io.File;
 import io.grpc.Attributes;
 import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
@@ -37,7 +43,6 @@ import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
 import io.quorate.cli.Program;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.etcdctl.connection.ClientThreads;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -68,9 +73,13 @@ public final class Warmup {
 
     private Warmup() {}
 
-    /** Runs the commands and fails if any of them does. */
+    /** Runs the commands and fails if any of them does. Given a directory, only writes a certificate and its key to it. */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
-        // Exercise the code that Main runs before each command.
+        if (args.length > 0) {
+SelfSignedCertificates.loadOrGenerate(Path.of(args[0]), List.of("127.0.0.1"), 1);
+return;
+}
+// Exercise the code that Main runs before each command.
         Program.rawArguments(args);
         Main.environment();
         try (ServerSocket listener = openListener()) {
@@ -92,7 +101,6 @@ public final class Warmup {
             runCommand(environment, "help");
             runCommand(environment, "put", "--help");
             runCommand(environment, "version");
-            ClientThreads.awaitTermination();
         }
     }
 
@@ -100,7 +108,7 @@ public final class Warmup {
     private static void runOverTls() throws IOException, GeneralSecurityException {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
         SelfSignedCertificates.CertificateFiles certificateFiles =
-                WarmupCertificate.create(directory);
+                createCertificate(directory);
         TlsContexts contexts =
                 new TlsContexts(TlsConfig.forSelfSigned(certificateFiles), TlsPolicy.DEFAULT);
         try (ServerSocket listener = openListener()) {
@@ -122,7 +130,18 @@ public final class Warmup {
         }
     }
 
-    private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
+    /**
+ * Creates the certificate in a child JVM. That needs Bouncy Castle, but the training run must use etcdctl's module path, which omits it to start faster.
+ */
+private static SelfSignedCertificates.CertificateFiles createCertificate(Path directory) throws IOException {
+ Path firstJar = Path.of(System.getProperty("jdk.module.path").split(File.pathSeparator)[0]);
+ Process child = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "--module-path=" + firstJar.getParent(), "--add-modules=org.bouncycastle.pkix", "--module=io.quorate.etcdctl/" + Warmup.class.getName(), directory.toString()).inheritIO().start();
+ int exitCode = child.onExit().join().exitValue();
+ if (exitCode != 0) throw new IOException("certificate generation exited with " + exitCode);
+ return new SelfSignedCertificates.CertificateFiles(directory.resolve("cert.pem"), directory.resolve("key.pem"));
+}
+
+private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
         SSLSocketFactory socketFactory = contexts.newServerContext().getSocketFactory();
         SSLSocket socket = (SSLSocket) socketFactory.createSocket(plainSocket, null, true);
         SSLParameters parameters = contexts.serverParameters();
@@ -159,11 +178,7 @@ public final class Warmup {
                 Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
         GrpcServer server =
                 new GrpcServer(
-                        List.of(
-                                new FakeKv().bindService(),
-                                new FakeLease().bindService(),
-                                new FakeCluster().bindService(),
-                                new FakeMaintenance().bindService()),
+                        fakeServices(),
                         GrpcServerSettings.DEFAULTS,
                         Executors.newVirtualThreadPerTaskExecutor(),
                         timer,
@@ -208,87 +223,24 @@ public final class Warmup {
         }
     }
 
-    private static ResponseHeader header() {
-        return ResponseHeader.newBuilder()
-                .setClusterId(1)
-                .setMemberId(1)
-                .setRevision(1)
-                .setRaftTerm(1)
-                .build();
-    }
+private static List<ServerServiceDefinition> fakeServices() {
+ var header = ResponseHeader.newBuilder().setClusterId(1).setMemberId(1).setRevision(1);
+ var kv = KeyValue.newBuilder().setKey(Keys.of("key")).setValue(Keys.of("value"));
+ var member = Member.newBuilder().setID(1).setName("m1");
+ return List.of(
+  answer(KVGrpc.getPutMethod(), PutResponse.newBuilder().setHeader(header).build()),
+  answer(KVGrpc.getRangeMethod(), RangeResponse.newBuilder().setHeader(header).addKvs(kv).build()),
+  answer(KVGrpc.getDeleteRangeMethod(), DeleteRangeResponse.getDefaultInstance()),
+  answer(KVGrpc.getTxnMethod(), TxnResponse.getDefaultInstance()),
+  answer(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantResponse.getDefaultInstance()),
+  answer(ClusterGrpc.getMemberListMethod(), MemberListResponse.newBuilder().addMembers(member).build()),
+  answer(MaintenanceGrpc.getStatusMethod(), StatusResponse.newBuilder().setHeader(header).setDbSize(1).build()),
+  answer(MaintenanceGrpc.getAlarmMethod(), AlarmResponse.getDefaultInstance()));
+}
 
-    private static <T> void respond(StreamObserver<T> observer, T response) {
-        observer.onNext(response);
-        observer.onCompleted();
-    }
-
-    private static final class FakeKv extends KVGrpc.KVImplBase {
-        @Override
-        public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-            respond(observer, PutResponse.newBuilder().setHeader(header()).build());
-        }
-
-        @Override
-        public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-            KeyValue kv =
-                    KeyValue.newBuilder()
-                            .setKey(request.getKey())
-                            .setValue(request.getKey())
-                            .setVersion(1)
-                            .build();
-            respond(
-                    observer,
-                    RangeResponse.newBuilder().setHeader(header()).addKvs(kv).setCount(1).build());
-        }
-
-        @Override
-        public void deleteRange(
-                DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
-            respond(observer, DeleteRangeResponse.newBuilder().setHeader(header()).build());
-        }
-
-        @Override
-        public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-            respond(observer, TxnResponse.newBuilder().setHeader(header()).build());
-        }
-    }
-
-    private static final class FakeLease extends LeaseGrpc.LeaseImplBase {
-        @Override
-        public void leaseGrant(
-                LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
-            respond(
-                    observer,
-                    LeaseGrantResponse.newBuilder()
-                            .setHeader(header())
-                            .setID(1)
-                            .setTTL(request.getTTL())
-                            .build());
-        }
-    }
-
-    private static final class FakeCluster extends ClusterGrpc.ClusterImplBase {
-        @Override
-        public void memberList(
-                MemberListRequest request, StreamObserver<MemberListResponse> observer) {
-            respond(
-                    observer,
-                    MemberListResponse.newBuilder()
-                            .setHeader(header())
-                            .addMembers(Member.newBuilder().setID(1).setName("m1"))
-                            .build());
-        }
-    }
-
-    private static final class FakeMaintenance extends MaintenanceGrpc.MaintenanceImplBase {
-        @Override
-        public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-            respond(observer, StatusResponse.newBuilder().setHeader(header()).setDbSize(1).build());
-        }
-
-        @Override
-        public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
-            respond(observer, AlarmResponse.newBuilder().setHeader(header()).build());
-        }
-    }
+/** Returns a service with one unary method that always gives the same response. */
+private static <Q, R> ServerServiceDefinition answer(MethodDescriptor<Q, R> method, R response) {
+ ServerCalls.UnaryMethod<Q, R> handler = (_, observer) -> { observer.onNext(response); observer.onCompleted(); };
+ return ServerServiceDefinition.builder(requireNonNull(method.getServiceName())).addMethod(method, ServerCalls.asyncUnaryCall(handler)).build();
+}
 }

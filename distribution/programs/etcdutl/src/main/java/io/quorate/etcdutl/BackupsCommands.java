@@ -41,7 +41,7 @@ final class BackupsCommands {
     private static final int MAX_YEAR = 9999;
 
     private interface Task<T> {
-        T run(OfflineBackups backups, ProgressBar progress) throws IOException;
+        T run(OfflineBackups backups, PhaseProgressBar progress) throws IOException;
     }
 
     private final Installation installation;
@@ -254,7 +254,7 @@ final class BackupsCommands {
         boolean isInteractive = console != null && console.isTerminal();
         return OfflineErrors.callAndTranslate(() -> {
             try (var backups = new OfflineBackups(source);
-                    var progress = new ProgressBar(invocation.terminal(), isInteractive)) {
+                    var progress = new PhaseProgressBar(invocation.terminal(), isInteractive)) {
                 return task.run(backups, progress);
             }
         });

@@ -20,7 +20,7 @@ import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.Generation.Origin;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.ManifestName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.BackupWriter;
@@ -419,7 +419,7 @@ class BackupsCommandsTest {
     @Test
     void emptyClusterDoesNotSucceedOneThatNeverWroteAV3Key() throws IOException {
         var writer = new BackupWriter(store, Optional.empty());
-        var stamp = new Stamp(500, 1, time(0), 0, new WriterId(1, 1));
+        var stamp = new BackupPosition(500, 1, time(0), 0, new WriterId(1, 1));
         writer.writeStart(new Generation(backup.history(), stamp, Origin.FIRST));
         history(0xb, 7, 1, Optional.empty()).snapshot(1, Origin.FIRST);
         assertFails(restoreToFile(), "choose one with --history");

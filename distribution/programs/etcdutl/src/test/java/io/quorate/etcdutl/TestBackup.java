@@ -6,7 +6,7 @@ import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.catalog.SegmentName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupWriter;
 import io.quorate.engine.backup.format.LogPoint;
@@ -39,8 +39,8 @@ record TestBackup(
         return new TestBackup(writer, history, log, writerNonce, true);
     }
 
-    private Stamp stamp(int index) {
-        return new Stamp(
+    private BackupPosition stamp(int index) {
+        return new BackupPosition(
                 index,
                 log.at(index).revision(),
                 RecordedLog.time(index),
@@ -55,7 +55,7 @@ record TestBackup(
     /** Uploads a snapshot as a member whose clock shows a certain time. */
     ManifestName snapshot(int index, Origin origin, Instant time) throws IOException {
         var stamp =
-                new Stamp(
+                new BackupPosition(
                         index,
                         log.at(index).revision(),
                         time,

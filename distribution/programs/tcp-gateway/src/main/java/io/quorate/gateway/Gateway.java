@@ -1,5 +1,8 @@
 package io.quorate.gateway;
 
+import java.net.ConnectException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ExecutorService;
 import io.quorate.api.common.GoFormat;
 
 import java.io.IOException;
@@ -13,14 +16,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Forwards each client connection to an available cluster member. One thread accepts connections, a
- * virtual thread per connection dials a member, and up to four relay threads copy the bytes.
+ * Forwards each client connection to an available cluster member. One thread accepts connections, and a virtual thread per connection dials a member and runs the {@link Relay}.
  */
 final class Gateway implements AutoCloseable {
-    private static final int MAX_RELAY_THREADS = 4;
-
-    /** The heap per client: two channels, the least unwritten data of each, and headroom. */
-    private static final int CONNECTION_BYTES = 6 << 10;
+    /** The heap per client: two channels, a thread and a small buffer for each, and headroom. */
+    private static final int CONNECTION_BYTES = 10 << 10;
 
     private static final int MAX_CONNECTIONS =
             Math.clamp(Runtime.getRuntime().maxMemory() / CONNECTION_BYTES, 1, Integer.MAX_VALUE);
@@ -30,7 +30,8 @@ final class Gateway implements AutoCloseable {
     private final EndpointSelector selector;
     private final Duration retryDelay;
     private final GatewayLog log;
-    private final RelayThread[] relays;
+    private final Relay relay = new Relay();
+private final ExecutorService connectionThreads = Executors.newVirtualThreadPerTaskExecutor();
     private final Thread acceptThread;
     private final Thread probeThread;
 
@@ -38,18 +39,11 @@ final class Gateway implements AutoCloseable {
             ServerSocketChannel listener,
             EndpointSelector selector,
             Duration retryDelay,
-            GatewayLog log)
-            throws IOException {
-        this.listener = listener;
+            GatewayLog log) {
+this.listener = listener;
         this.selector = selector;
         this.retryDelay = retryDelay;
         this.log = log;
-        relays =
-                new RelayThread
-                        [Math.min(MAX_RELAY_THREADS, Runtime.getRuntime().availableProcessors())];
-        for (int i = 0; i < relays.length; i++) {
-            relays[i] = new RelayThread("relay-" + i, connectionPermits::release);
-        }
         acceptThread = Thread.ofPlatform().name("accept").start(this::acceptLoop);
         probeThread = Thread.ofVirtual().name("probe").start(this::probeInactiveEndpoints);
     }
@@ -98,15 +92,14 @@ final class Gateway implements AutoCloseable {
     }
 
     private void acceptLoop() {
-        for (int acceptCount = 0; true; acceptCount++) {
+        while (true) {
             try {
                 SocketChannel client = listener.accept();
                 if (!connectionPermits.tryAcquire()) {
                     rejectConnection(client);
                     continue;
                 }
-                RelayThread relay = relays[Math.floorMod(acceptCount, relays.length)];
-                Thread.startVirtualThread(() -> forward(client, relay));
+connectionThreads.execute(() -> forward(client));
             } catch (ClosedChannelException e) {
                 return;
             } catch (IOException e) {
@@ -123,7 +116,7 @@ final class Gateway implements AutoCloseable {
 
     /** Closes a connection above the limit. The pause limits the rate of the log messages. */
     private void rejectConnection(SocketChannel client) {
-        RelayThread.closeQuietly(client);
+        Relay.closeQuietly(client);
         log.log(
                 "warn",
                 "too many connections; add a gateway, or raise -Xmx in QUORATE_JAVA_OPTS",
@@ -131,25 +124,30 @@ final class Gateway implements AutoCloseable {
         sleep(Duration.ofMillis(100));
     }
 
-    private void forward(SocketChannel client, RelayThread relay) {
-        try {
-            Dialer.setSocketOptions(client);
-            for (MemberEndpoint endpoint : selector.candidates()) {
-                try {
-                    SocketChannel server = Dialer.dial(endpoint);
-                    reactivate(endpoint);
-                    relay.add(client, server);
-                    return;
-                } catch (IOException e) {
-                    deactivate(endpoint, e);
-                }
-            }
-        } catch (IOException e) {
-            // The client has already disconnected.
-        }
-        RelayThread.closeQuietly(client);
-        connectionPermits.release();
-    }
+private void forward(SocketChannel client) {
+ try (client) {
+  Dialer.setSocketOptions(client);
+  try (SocketChannel server = dial()) { relay.run(client.socket(), server.socket()); }
+ } catch (IOException | InterruptedException e) {
+  // The client has disconnected, no endpoint is reachable, or the gateway is closing.
+ } finally {
+  connectionPermits.release();
+ }
+}
+
+/** Connects to the first endpoint that is reachable. */
+private SocketChannel dial() throws IOException {
+ for (MemberEndpoint endpoint : selector.candidates()) {
+  try {
+   SocketChannel server = Dialer.dial(endpoint);
+   reactivate(endpoint);
+   return server;
+  } catch (IOException e) {
+   deactivate(endpoint, e);
+  }
+ }
+ throw new ConnectException("no endpoint is reachable");
+}
 
     private void deactivate(MemberEndpoint endpoint, IOException failure) {
         if (!selector.deactivate(endpoint)) return;
@@ -205,6 +203,12 @@ final class Gateway implements AutoCloseable {
     public void close() throws IOException {
         listener.close();
         probeThread.interrupt();
-        for (RelayThread relay : relays) relay.close();
+        try {
+ acceptThread.join();
+} catch (InterruptedException e) {
+ Thread.currentThread().interrupt();
+}
+// An interrupt closes the channel on which a thread is blocked.
+connectionThreads.shutdownNow();
     }
 }

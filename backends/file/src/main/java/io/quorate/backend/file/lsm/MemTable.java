@@ -55,10 +55,6 @@ final class MemTable {
         return entryCount == 0 && clearedKeyspaces.isEmpty();
     }
 
-    int keyspaceCount() {
-        return Math.max(trees.length, clearedKeyspaces.length());
-    }
-
     boolean hasKeyspaceTombstone(int keyspace) {
         return clearedKeyspaces.get(keyspace);
     }

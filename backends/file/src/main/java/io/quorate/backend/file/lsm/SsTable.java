@@ -130,10 +130,6 @@ final class SsTable {
         return keyspaceIndexes[keyspace] != null && keyspaceIndexes[keyspace].cleared;
     }
 
-    boolean containsKeyspace(int keyspace) {
-        return keyspaceIndexes[keyspace] != null;
-    }
-
     /** Returns the entry for a key, which may be a tombstone, or null if there is none. */
     @Nullable Entry find(int keyspace, byte[] key) {
         KeyspaceIndex keyspaceIndex = keyspaceIndexes[keyspace];

@@ -42,11 +42,6 @@ public final class FlagValues {
         return value(name).explicit();
     }
 
-    /** Returns whether the command defines the flag. */
-    public boolean isDefined(String name) {
-        return values.containsKey(name);
-    }
-
     /** Returns the value of any flag, formatted as Go prints it. */
     public String getString(String name) {
         return value(name).text();

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.connection;
 
+import java.util.concurrent.ThreadFactory;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.common.Latin1Strings;
@@ -25,6 +26,9 @@ import java.util.Set;
  * and the printer.
  */
 public final class CommandContext {
+/** Platform threads spare a short command the start of the virtual thread scheduler. */
+private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("etcdctl-", 0).factory();
+
     public static final String CLIENT_LOGGER_NAME = "etcd-client";
     private static final String HEALTH_LOGGER_NAME = "client";
 
@@ -185,7 +189,7 @@ public final class CommandContext {
                                         flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
                                 limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
                         .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
-                        .withThreadFactory(ClientThreads::create);
+                        .withThreadFactory(THREADS);
         try {
             if (!token.isEmpty()) config = config.withAuthToken(token);
         } catch (IllegalArgumentException e) {
@@ -208,7 +212,7 @@ public final class CommandContext {
                         .withKeepAlive(config.keepAliveInterval(), config.keepAliveTimeout())
                         .withMaxMessageBytes(config.maxSendBytes(), config.maxReceiveBytes())
                         .withRetries(config.retries(), config.retryBackoff())
-                        .withThreadFactory(ClientThreads::create);
+                        .withThreadFactory(THREADS);
         return withConnectionOptions(baseConfig, List.of(endpoint), tlsOptions, credentials);
     }
 

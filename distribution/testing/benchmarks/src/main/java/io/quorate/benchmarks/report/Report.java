@@ -1,7 +1,7 @@
 package io.quorate.benchmarks.report;
 
 import io.quorate.api.common.JsonWriter;
-import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.timing.LatencyHistogram;
 
 import java.util.ArrayList;
 import java.util.Arrays;

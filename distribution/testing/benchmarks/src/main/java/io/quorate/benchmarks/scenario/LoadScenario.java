@@ -9,7 +9,7 @@ import io.quorate.benchmarks.process.ProcessStats;
 import io.quorate.benchmarks.process.ServerCluster;
 import io.quorate.benchmarks.report.Report;
 import io.quorate.benchmarks.report.Report.Metric;
-import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.timing.LatencyHistogram;
 import io.quorate.benchmarks.workload.LoadGenerator;
 import io.quorate.benchmarks.workload.Workload;
 
@@ -46,7 +46,7 @@ public final class LoadScenario {
         long start = System.nanoTime();
         load.startMeasuring();
         load.runFor(options.duration());
-        Histogram latencies = load.stopMeasuring();
+        LatencyHistogram latencies = load.stopMeasuring();
         double seconds = (System.nanoTime() - start) / 1e9;
         cpuNanos = cluster.sum(ProcessStats::cpuNanos) - cpuNanos;
         disk = cluster.diskCounters().since(disk);
@@ -60,7 +60,7 @@ public final class LoadScenario {
         results.add(Metric.MAX, latencies.max() / 1e3);
         if (profile.rate() == 0) {
             long intervalNanos = (long) (seconds * 1e9 * profile.clients() / requests);
-            Histogram corrected = latencies.correctedForCoordinatedOmission(intervalNanos);
+            LatencyHistogram corrected = latencies.correctedForCoordinatedOmission(intervalNanos);
             results.add(Metric.P99_CORRECTED, corrected.quantile(0.99) / 1e3);
         }
         results.add(Metric.CPU_PER_REQUEST, cpuNanos / 1e3 / requests);

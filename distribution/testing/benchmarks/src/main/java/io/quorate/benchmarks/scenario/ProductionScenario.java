@@ -9,7 +9,7 @@ import io.quorate.benchmarks.process.ServerCluster;
 import io.quorate.benchmarks.process.ServerProcess;
 import io.quorate.benchmarks.report.Report;
 import io.quorate.benchmarks.report.Report.Metric;
-import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.timing.LatencyHistogram;
 import io.quorate.benchmarks.timing.Sleep;
 
 import java.io.BufferedReader;
@@ -94,7 +94,7 @@ perMember.addBytes(Metric.DISK_WRITES, cluster.sum(ProcessStats::writtenBytes) /
                 Report.Results phase = report.resultsOf(server, fields[0], load);
                 phase.add(Metric.MILLIS, Long.parseLong(fields[1]) / 1e6);
                 phase.add(Metric.SERVER_CPU, cpuMillis);
-                Histogram latencies = new Histogram();
+                LatencyHistogram latencies = new LatencyHistogram();
                 for (int i = 2; i < fields.length; i++) latencies.record(Long.parseLong(fields[i]));
                 if (latencies.count() >= MIN_OPERATIONS_FOR_QUANTILES) {
                     phase.add(Metric.P99, latencies.quantile(0.99) / 1e3);

@@ -15,7 +15,7 @@ import io.grpc.stub.StreamObserver;
 
 import io.quorate.benchmarks.client.GrpcConnections;
 import io.quorate.benchmarks.client.LoadProfile;
-import io.quorate.benchmarks.timing.Histogram;
+import io.quorate.benchmarks.timing.LatencyHistogram;
 import io.quorate.benchmarks.timing.OpenLoopSchedule;
 import io.quorate.benchmarks.timing.Sleep;
 
@@ -41,7 +41,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>In a closed loop, a client sends its next request from the response callback, so the
  * connections' readers are the only client threads. A stalled server then receives fewer requests,
- * which hides latency (coordinated omission); {@link Histogram#correctedForCoordinatedOmission}
+ * which hides latency (coordinated omission); {@link LatencyHistogram#correctedForCoordinatedOmission}
  * compensates for that.
  *
  * <p>In an open loop, requests are scheduled at a fixed rate regardless of the server. A request
@@ -73,7 +73,7 @@ private final List<byte[]> requests;
     /**
  * One histogram per connection, whose callbacks run sequentially on its reader thread. One per client would take 60 MB for 1,000 clients and slow down garbage collection in the load generator. Each is guarded by itself.
  */
-private final Map<Channel, Histogram> latenciesByChannel = new IdentityHashMap<>();
+private final Map<Channel, LatencyHistogram> latenciesByChannel = new IdentityHashMap<>();
 
 private volatile Phase phase = Phase.WARM_UP;
 
@@ -136,11 +136,11 @@ public void runFor(Duration duration) throws IOException {
 public void startMeasuring() { phase = Phase.MEASURE; }
 
     /** Ends the measurement window, stops sending, and returns the recorded latencies. */
-public Histogram stopMeasuring() {
+public LatencyHistogram stopMeasuring() {
         phase = Phase.STOP;
         long now = System.nanoTime();
-Histogram merged = new Histogram();
-for (Histogram latencies : latenciesByChannel.values()) {
+LatencyHistogram merged = new LatencyHistogram();
+for (LatencyHistogram latencies : latenciesByChannel.values()) {
  synchronized (latencies) { merged.add(latencies); }
 }
         synchronized (idleClients) {
@@ -166,13 +166,13 @@ public void drain() {
     private final class Client implements StreamObserver<byte[]> {
         private final Channel channel;
 private final SplittableRandom random;
-private final Histogram latencies;
+private final LatencyHistogram latencies;
 private long dueNanos;
 
 Client(int index, Channel channel) {
  this.channel = channel;
  random = new SplittableRandom(index);
- latencies = latenciesByChannel.computeIfAbsent(channel, _ -> new Histogram());
+ latencies = latenciesByChannel.computeIfAbsent(channel, _ -> new LatencyHistogram());
 }
 
 void send(long dueNanos) {

@@ -33,13 +33,6 @@ final class GatewayIT {
 
     @RegisterExtension final Members members = Members.perTest();
 
-    /** Records the AOT cache, so that the measurements reflect a start with the cache in place. */
-    @BeforeAll
-    static void recordAotCache() {
-        List<String> command = List.of(Binaries.quorate().toString(), "gateway");
-        assertEquals(0, Exec.run(command, Map.of("QUORATE_AOT", "record"), "").exitCode());
-    }
-
     /** A gateway process on its own port. */
     private record Gateway(Process process, int port) implements AutoCloseable {
         static Gateway start(Path executable, int targetPort) throws IOException {

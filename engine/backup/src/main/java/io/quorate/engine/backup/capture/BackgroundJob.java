@@ -4,7 +4,7 @@ import java.io.IOException;
 
 /** Runs one action at a time in the background, and reports its failure. */
 final class BackgroundJob {
-    private final Environment environment;
+    private final CaptureContext context;
     private volatile boolean finished;
     private boolean started;
 
@@ -12,14 +12,14 @@ final class BackgroundJob {
         void run() throws IOException;
     }
 
-    BackgroundJob(Environment environment) {
-        this.environment = environment;
+    BackgroundJob(CaptureContext context) {
+        this.context = context;
     }
 
     /** Starts an action. The job must not be {@linkplain #isBusy busy}. */
     void start(Action action) {
         finished = false;
-        environment.background().execute(() -> run(action));
+        context.background().execute(() -> run(action));
         started = true;
     }
 
@@ -27,7 +27,7 @@ final class BackgroundJob {
         try {
             action.run();
         } catch (Throwable t) {
-            environment.onFailure().accept(t);
+            context.onFailure().accept(t);
         } finally {
             finished = true;
         }

@@ -3,7 +3,7 @@ package io.quorate.engine.backup.capture;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 
 import org.jspecify.annotations.Nullable;
 
@@ -61,15 +61,15 @@ final class BackupStatus {
                 () -> uploading ? 1 : 0);
     }
 
-    void update(Match match) {
+    void update(HistoryMatch match) {
         switch (match) {
-            case Match.None _ -> onNoHistory();
-            case Match.Verified(Head head, Anchor anchor) -> onStored(head, anchor);
-            case Match.Encrypted(Head head, Anchor anchor) -> onStored(head, anchor);
-            case Match.Unverified unverified -> {
+            case HistoryMatch.None _ -> onNoHistory();
+            case HistoryMatch.Verified(HistoryEnd head, LogFingerprint anchor) -> onStored(head, anchor);
+            case HistoryMatch.Encrypted(HistoryEnd head, LogFingerprint anchor) -> onStored(head, anchor);
+            case HistoryMatch.Unverified unverified -> {
                 // Most likely this member is just behind. It reports no lag for what it has, but
                 // keeps the entries and their times until it is sure.
-                Head head = unverified.head();
+                HistoryEnd head = unverified.head();
                 long applied = times.appliedIndex();
                 if (unverified.covers(applied)) report(head, applied, times.revisionAt(applied));
                 else if (!head.history().equals(history)) onNoHistory();
@@ -78,15 +78,15 @@ final class BackupStatus {
         }
     }
 
-    private void onStored(Head head, Anchor anchor) {
-        Stamp end = head.end();
+    private void onStored(HistoryEnd head, LogFingerprint anchor) {
+        BackupPosition end = head.end();
         report(head, end.index(), Math.max(end.revision(), times.revisionAt(end.index())));
         times.discardBefore(end.index());
         // The anchor stays in the log, so that this member can verify the history after a restart.
         firstNeededIndex = anchor.isKnown() ? anchor.index() : end.index() + 1;
     }
 
-    private void report(Head head, long index, long revision) {
+    private void report(HistoryEnd head, long index, long revision) {
         if (head.snapshot().isPresent()) {
             snapshotTime = head.snapshot().get().stamp().time();
             restorableRevision = revision;

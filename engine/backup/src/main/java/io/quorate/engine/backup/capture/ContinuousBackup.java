@@ -90,8 +90,8 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
 
     /** Starts uploading the data of a node, whose log is given separately. Call this once. */
     public void start(Node node, RaftLog log) {
-        var environment =
-                new Environment(System::nanoTime, wallClock, new SecureRandom(), threads, failures);
+        var context =
+                new CaptureContext(System::nanoTime, wallClock, new SecureRandom(), threads, failures);
         var uploader =
                 new Uploader(
                         new NodeSource(node, log),
@@ -100,7 +100,7 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
                         decorator,
                         policy,
                         objectBytes,
-                        environment,
+                        context,
                         status);
         started = true;
         threads.execute(() -> run(uploader));

@@ -5,7 +5,7 @@ import static java.lang.System.Logger.Level.INFO;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.LogPoint;
 
@@ -33,7 +33,7 @@ final class HistoryMatcher {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
 
     private final Catalog catalog;
-    private final HeadReader heads;
+    private final HistoryEndReader heads;
     private final BackupSource source;
     private final LongSupplier appliedIndex;
     private final WriterId self;
@@ -41,13 +41,13 @@ final class HistoryMatcher {
     private final Set<History> foreign = new HashSet<>();
 
     /** The end that was verified last. It can be compared even after the log has been compacted. */
-    private Optional<Match.Verified> lastVerified = Optional.empty();
+    private Optional<HistoryMatch.Verified> lastVerified = Optional.empty();
 
     private Instant newestCreation = Instant.EPOCH;
 
     HistoryMatcher(
             Catalog catalog,
-            HeadReader heads,
+            HistoryEndReader heads,
             BackupSource source,
             LongSupplier appliedIndex,
             WriterId self,
@@ -61,32 +61,32 @@ final class HistoryMatcher {
     }
 
     /** Updates a match. Lists only its own history, as long as that still matches. */
-    Match update(Match previous) throws IOException {
-        if (previous instanceof Match.Found found && !(found instanceof Match.Unverified)) {
-            Match match = match(found.head().history());
+    HistoryMatch update(HistoryMatch previous) throws IOException {
+        if (previous instanceof HistoryMatch.Found found && !(found instanceof HistoryMatch.Unverified)) {
+            HistoryMatch match = match(found.head().history());
             if (isConclusive(match)) return match;
         }
         return search();
     }
 
     /** Examines all histories, and checks that the newest snapshot is still there. */
-    Match search() throws IOException {
+    HistoryMatch search() throws IOException {
         heads.invalidate();
         List<History> histories = catalog.histories();
         foreign.retainAll(Set.copyOf(histories));
-        Optional<Match.Found> furthest = Optional.empty();
+        Optional<HistoryMatch.Found> furthest = Optional.empty();
         for (History history : histories.reversed()) {
             if (history.clusterId() != source.clusterId()) continue;
             if (history.created().isAfter(newestCreation)) newestCreation = history.created();
             if (foreign.contains(history) || (encrypts && !history.encrypted())) continue;
-            Match match = match(history);
+            HistoryMatch match = match(history);
             if (isConclusive(match)) return match;
-            if (match instanceof Match.Found found
+            if (match instanceof HistoryMatch.Found found
                     && furthest.filter(f -> f.head().index() >= found.head().index()).isEmpty()) {
                 furthest = Optional.of(found);
             }
         }
-        return furthest.isPresent() ? furthest.get() : new Match.None();
+        return furthest.isPresent() ? furthest.get() : new HistoryMatch.None();
     }
 
     /** Returns a creation time that makes a new history the newest, despite clock skew. */
@@ -100,64 +100,64 @@ final class HistoryMatcher {
     }
 
     /** A member that is behind a history must catch up before it considers older ones. */
-    private boolean isConclusive(Match match) {
+    private boolean isConclusive(HistoryMatch match) {
         return switch (match) {
-            case Match.None _ -> false;
-            case Match.Unverified(Head head, var _) -> head.index() > appliedIndex.getAsLong();
-            case Match.Found _ -> true;
+            case HistoryMatch.None _ -> false;
+            case HistoryMatch.Unverified(HistoryEnd head, var _) -> head.index() > appliedIndex.getAsLong();
+            case HistoryMatch.Found _ -> true;
         };
     }
 
-    private Match match(History history) throws IOException {
-        Head head = heads.read(history).orElse(null);
-        if (head == null) return new Match.None();
-        Stamp end = head.end();
+    private HistoryMatch match(History history) throws IOException {
+        HistoryEnd head = heads.read(history).orElse(null);
+        if (head == null) return new HistoryMatch.None();
+        BackupPosition end = head.end();
         if (end.index() > appliedIndex.getAsLong()) {
             // The listing came first, so all entries in it were committed before this barrier.
-            if (!source.catchUp()) return new Match.Unverified(head, Anchor.UNKNOWN);
+            if (!source.catchUp()) return new HistoryMatch.Unverified(head, LogFingerprint.UNKNOWN);
             if (end.index() > appliedIndex.getAsLong()) return reject(history, end);
         }
-        Anchor anchor = anchorAt(end.index());
-        for (Stamp stamp : lastStampOfEachWriter(head)) {
-            Anchor own = stamp.index() == end.index() ? anchor : anchorAt(stamp.index());
+        LogFingerprint anchor = anchorAt(end.index());
+        for (BackupPosition stamp : lastStampOfEachWriter(head)) {
+            LogFingerprint own = stamp.index() == end.index() ? anchor : anchorAt(stamp.index());
             if (!isComparable(own, stamp)) continue;
             if (own.fingerprint() != stamp.fingerprint()) return reject(history, stamp);
         }
         boolean verified = isComparable(anchor, end) || end.writer().equals(self);
         if (history.encrypted() != encrypts) {
             return verified
-                    ? new Match.Encrypted(head, anchor)
-                    : new Match.Unverified(head, anchor);
+                    ? new HistoryMatch.Encrypted(head, anchor)
+                    : new HistoryMatch.Unverified(head, anchor);
         }
         // Who wrote the end proves nothing: a process that uploaded the common past of two clones
         // goes on to upload the log of only one of them.
-        if (!verified) return new Match.Unverified(head, anchor);
-        lastVerified = Optional.of(new Match.Verified(head, anchor));
+        if (!verified) return new HistoryMatch.Unverified(head, anchor);
+        lastVerified = Optional.of(new HistoryMatch.Verified(head, anchor));
         return lastVerified.get();
     }
 
-    private Anchor anchorAt(long index) {
+    private LogFingerprint anchorAt(long index) {
         return lastVerified
                 .filter(last -> last.head().index() == index)
-                .map(Match.Verified::anchor)
-                .filter(Anchor::isKnown)
-                .orElseGet(() -> Anchor.find(source, index));
+                .map(HistoryMatch.Verified::anchor)
+                .filter(LogFingerprint::isKnown)
+                .orElseGet(() -> LogFingerprint.find(source, index));
     }
 
-    private static boolean isComparable(Anchor anchor, Stamp stamp) {
+    private static boolean isComparable(LogFingerprint anchor, BackupPosition stamp) {
         return anchor.isKnown() && stamp.fingerprint() != LogPoint.UNKNOWN;
     }
 
     /** The end alone would not reveal a clone that writes to the same history, but lags behind. */
-    private static Collection<Stamp> lastStampOfEachWriter(Head head) {
-        Map<WriterId, Stamp> last = new LinkedHashMap<>();
-        for (Stamp stamp : head.stamps()) {
+    private static Collection<BackupPosition> lastStampOfEachWriter(HistoryEnd head) {
+        Map<WriterId, BackupPosition> last = new LinkedHashMap<>();
+        for (BackupPosition stamp : head.stamps()) {
             last.merge(stamp.writer(), stamp, (a, b) -> a.index() >= b.index() ? a : b);
         }
         return last.values();
     }
 
-    private Match reject(History history, Stamp stamp) {
+    private HistoryMatch reject(History history, BackupPosition stamp) {
         foreign.add(history);
         LOG.log(
                 INFO,
@@ -166,6 +166,6 @@ final class HistoryMatcher {
                         "history", history.id(),
                         "index", stamp.index(),
                         "writer-member-id", Long.toHexString(stamp.writer().memberId())));
-        return new Match.None();
+        return new HistoryMatch.None();
     }
 }

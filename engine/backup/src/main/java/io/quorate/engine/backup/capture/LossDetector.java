@@ -3,7 +3,7 @@ package io.quorate.engine.backup.capture;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.backup.capture.HeadReader.MissingSegment;
+import io.quorate.engine.backup.capture.HistoryEndReader.MissingSegment;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Catalog.ListedSegment;
 import io.quorate.engine.backup.catalog.Generation;
@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * Detects that objects needed to restore the latest revision have disappeared from the store. It
  * only lists objects, so it does not detect corruption. Not thread-safe.
  *
- * <p>A {@link HeadReader} notices a missing snapshot, but lists only the end of the log. This class
+ * <p>A {@link HistoryEndReader} notices a missing snapshot, but lists only the end of the log. This class
  * scans the rest in the background. A missing segment makes the snapshot before it unusable, which
  * causes the uploader to take a new one.
  */
@@ -35,7 +35,7 @@ final class LossDetector {
     private static final Duration SCAN_INTERVAL_PER_DIRECTORY = Duration.ofSeconds(1);
 
     private final Catalog catalog;
-    private final HeadReader heads;
+    private final HistoryEndReader heads;
     private final BackupStatus status;
     private final BackgroundJob scanJob;
     private final Stopwatch sinceScan;
@@ -48,16 +48,16 @@ final class LossDetector {
     /** The last snapshot from which this member's log was seen to be restorable. */
     private Optional<Generation> lastUsable = Optional.empty();
 
-    LossDetector(Catalog catalog, HeadReader heads, BackupStatus status, Environment environment) {
+    LossDetector(Catalog catalog, HistoryEndReader heads, BackupStatus status, CaptureContext context) {
         this.catalog = catalog;
         this.heads = heads;
         this.status = status;
-        this.scanJob = new BackgroundJob(environment);
-        this.sinceScan = new Stopwatch(environment.nanoTime());
+        this.scanJob = new BackgroundJob(context);
+        this.sinceScan = new Stopwatch(context.nanoTime());
     }
 
     /** Starts a scan of the log up to a head, unless its snapshot is being replaced anyway. */
-    void scanIfDue(Head head) {
+    void scanIfDue(HistoryEnd head) {
         if (head.isSnapshotComplete()
                 && !scanJob.isBusy()
                 && sinceScan.hasElapsed(MIN_SCAN_INTERVAL)
@@ -69,7 +69,7 @@ final class LossDetector {
     }
 
     /** The head predates the listings, so concurrent uploads cannot look like missing segments. */
-    private void scan(Head head) throws IOException {
+    private void scan(HistoryEnd head) throws IOException {
         List<LogDirectory> directories = catalog.contents(head.generation()).logDirectories();
         scannedDirectories = directories.size();
         long reached = head.generation().stamp().index();
@@ -104,9 +104,9 @@ final class LossDetector {
     }
 
     /** Reports a gap if a listing shows that the backup is no longer restorable as it was. */
-    void onListed(Match match) throws IOException {
+    void onListed(HistoryMatch match) throws IOException {
         Optional<Generation> usable =
-                match instanceof Match.Found found ? found.head().snapshot() : Optional.empty();
+                match instanceof HistoryMatch.Found found ? found.head().snapshot() : Optional.empty();
         boolean isSameHistory =
                 usable.map(Generation::history).equals(lastUsable.map(Generation::history));
         if (!isSameHistory && lastUsable.isPresent()) {
@@ -116,7 +116,7 @@ final class LossDetector {
                 lastUsable = Optional.empty();
             }
         }
-        if (usable.isPresent() && (isSameHistory || !(match instanceof Match.Unverified))) {
+        if (usable.isPresent() && (isSameHistory || !(match instanceof HistoryMatch.Unverified))) {
             lastUsable = usable;
         }
     }

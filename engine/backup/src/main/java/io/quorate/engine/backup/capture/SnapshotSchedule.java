@@ -29,16 +29,16 @@ final class SnapshotSchedule {
     private int pendingParts;
     private long logBytes;
 
-    SnapshotSchedule(Duration interval, Environment environment, long memberId) {
+    SnapshotSchedule(Duration interval, CaptureContext context, long memberId) {
         this.interval = interval;
-        this.wallClock = environment.wallClock();
+        this.wallClock = context.wallClock();
         this.memberId = memberId;
-        this.sinceProgress = new Stopwatch(environment.nanoTime());
-        this.sinceAttempt = new Stopwatch(environment.nanoTime());
+        this.sinceProgress = new Stopwatch(context.nanoTime());
+        this.sinceAttempt = new Stopwatch(context.nanoTime());
     }
 
     /** Records the latest head. */
-    void observe(Head head) {
+    void observe(HistoryEnd head) {
         boolean isNewGeneration = !head.generation().equals(generation);
         if (isNewGeneration) logBytes = 0;
         if (isNewGeneration || head.pendingParts() > pendingParts) sinceProgress.restart();
@@ -66,7 +66,7 @@ final class SnapshotSchedule {
     }
 
     /** Returns whether a snapshot is due, given that this member is not uploading one. */
-    boolean isDue(Head head, long appliedIndex, long stateBytes) {
+    boolean isDue(HistoryEnd head, long appliedIndex, long stateBytes) {
         var last = head.generation().stamp();
         if (!head.isSnapshotComplete()) {
             return last.writer().memberId() == memberId

@@ -47,7 +47,7 @@ final class SnapshotUpload {
     }
 
     /** Uploads a snapshot and closes it. If that fails, deletes the parts if it can. */
-    void run(BackupSource.Snapshot snapshot, Anchor anchor) throws IOException {
+    void run(BackupSource.Snapshot snapshot, LogFingerprint anchor) throws IOException {
         Manifest manifest;
         try (snapshot) {
             var out = new PartStream();

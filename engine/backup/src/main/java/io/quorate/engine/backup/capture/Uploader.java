@@ -9,7 +9,7 @@ import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.Generation.Origin;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.SegmentName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupWriter;
 import io.quorate.engine.backup.format.LogPoint;
@@ -29,7 +29,7 @@ import java.util.Optional;
  * Keeps the backup store up to date with one member's log. A deterministic state machine that is
  * driven by {@link #step}, from one thread.
  *
- * <p>Every member runs one. Each step derives a task from the member's {@link Match} with the
+ * <p>Every member runs one. Each step derives a task from the member's {@link HistoryMatch} with the
  * store, and performs it if no other member has made progress for the task's delay:
  *
  * <pre>
@@ -63,8 +63,8 @@ final class Uploader {
     private static final Duration RETENTION_INTERVAL = Duration.ofMinutes(1);
 
     // A follower takes over after this delay plus its random share of the spread.
-    private static final Duration TAKEOVER_DELAY = Duration.ofSeconds(3);
-    private static final Duration TAKEOVER_SPREAD = Duration.ofSeconds(2);
+    private static final Duration FAILOVER_DELAY = Duration.ofSeconds(3);
+    private static final Duration FAILOVER_SPREAD = Duration.ofSeconds(2);
 
     /**
      * Gives a member that can continue the history, or the leader of a new cluster, time to act.
@@ -97,10 +97,10 @@ final class Uploader {
     private final BackupWriter writer;
     private final BackupPolicy policy;
     private final int objectBytes;
-    private final Environment environment;
+    private final CaptureContext context;
     private final BackupStatus status;
     private final WriterId self;
-    private final Duration takeoverDelay;
+    private final Duration failoverDelay;
     private final HistoryMatcher matcher;
     private final LossDetector lossDetector;
     private final SnapshotSchedule schedule;
@@ -115,7 +115,7 @@ final class Uploader {
     private final Stopwatch sinceUpload;
     private final Stopwatch sinceVerified;
     private final Stopwatch sinceRetention;
-    private Match match = new Match.None();
+    private HistoryMatch match = new HistoryMatch.None();
     private boolean hasListed;
     private boolean stopping;
 
@@ -132,7 +132,7 @@ final class Uploader {
             Optional<BackupDecorator> decorator,
             BackupPolicy policy,
             int objectBytes,
-            Environment environment,
+            CaptureContext context,
             BackupStatus status) {
         this.source = source;
         this.times = times;
@@ -140,21 +140,21 @@ final class Uploader {
         this.writer = new BackupWriter(store, decorator);
         this.policy = policy;
         this.objectBytes = objectBytes;
-        this.environment = environment;
+        this.context = context;
         this.status = status;
-        this.self = new WriterId(source.memberId(), environment.random().nextLong());
-        this.takeoverDelay =
-                TAKEOVER_DELAY.plusNanos(environment.random().nextLong(TAKEOVER_SPREAD.toNanos()));
+        this.self = new WriterId(source.memberId(), context.random().nextLong());
+        this.failoverDelay =
+                FAILOVER_DELAY.plusNanos(context.random().nextLong(FAILOVER_SPREAD.toNanos()));
         var catalog = new Catalog(store);
-        var heads = new HeadReader(catalog);
+        var heads = new HistoryEndReader(catalog);
         this.matcher =
                 new HistoryMatcher(
                         catalog, heads, source, times::appliedIndex, self, writer.encrypts());
-        this.lossDetector = new LossDetector(catalog, heads, status, environment);
+        this.lossDetector = new LossDetector(catalog, heads, status, context);
         this.schedule =
-                new SnapshotSchedule(policy.snapshotInterval(), environment, self.memberId());
-        this.snapshotJob = new BackgroundJob(environment);
-        this.retentionJob = new BackgroundJob(environment);
+                new SnapshotSchedule(policy.snapshotInterval(), context, self.memberId());
+        this.snapshotJob = new BackgroundJob(context);
+        this.retentionJob = new BackgroundJob(context);
         this.waiting = newStopwatch();
         this.sinceListing = newStopwatch();
         this.sinceAudit = newStopwatch();
@@ -165,7 +165,7 @@ final class Uploader {
     }
 
     private Stopwatch newStopwatch() {
-        return new Stopwatch(environment.nanoTime());
+        return new Stopwatch(context.nanoTime());
     }
 
     /** Does the work that is due, for at most a few seconds plus the store's latency. */
@@ -193,7 +193,7 @@ final class Uploader {
             // All members wait again, so that they do not all upload when an outage ends.
             waiting.restart();
             status.setUploading(false);
-            environment.onFailure().accept(e);
+            context.onFailure().accept(e);
         }
     }
 
@@ -205,9 +205,9 @@ final class Uploader {
 
     private Task nextTask() {
         long applied = times.appliedIndex();
-        if (!(match instanceof Match.Found found)) return lastResort(Task.NEW_HISTORY);
-        Head head = found.head();
-        if (match instanceof Match.Verified) {
+        if (!(match instanceof HistoryMatch.Found found)) return lastResort(Task.NEW_HISTORY);
+        HistoryEnd head = found.head();
+        if (match instanceof HistoryMatch.Verified) {
             if (head.index() < applied
                     && readEntries(head.index() + 1, head.index() + 1).isEmpty()) {
                 return lastResort(Task.SNAPSHOT_AFTER_GAP);
@@ -225,7 +225,7 @@ final class Uploader {
         // A follower of an idle cluster lacks the last request after it has installed a snapshot.
         // The history is almost certainly its own, so it reports lag but leaves it to the leader.
         boolean awaitsNextWrite =
-                match instanceof Match.Unverified(var _, Anchor anchor)
+                match instanceof HistoryMatch.Unverified(var _, LogFingerprint anchor)
                         && !anchor.isKnown()
                         && head.index() == applied
                         && head.snapshot().isPresent()
@@ -243,13 +243,13 @@ final class Uploader {
     }
 
     private boolean isOwnTurn(Task task) {
-        Duration delay = isLeader() ? Duration.ZERO : takeoverDelay;
+        Duration delay = isLeader() ? Duration.ZERO : failoverDelay;
         return switch (task) {
             case NONE -> false;
             case APPEND, SNAPSHOT -> status.isUploading() || stopping || waiting.hasElapsed(delay);
             case SNAPSHOT_AFTER_GAP, NEW_HISTORY ->
                     waiting.hasElapsed(
-                            match instanceof Match.None && isLeader()
+                            match instanceof HistoryMatch.None && isLeader()
                                     ? delay
                                     : delay.plus(LAST_RESORT_DELAY));
         };
@@ -271,7 +271,7 @@ final class Uploader {
                         && !sinceUpload.hasElapsed(POLL_INTERVAL);
         if (isOwnTurn && !isSteady) return true;
         boolean isSettled =
-                match instanceof Match.Verified(Head head, var _)
+                match instanceof HistoryMatch.Verified(HistoryEnd head, var _)
                         && (head.isSnapshotComplete() || snapshotJob.isBusy())
                         && (task == Task.NONE || isLeader());
         return !isSettled && sinceListing.hasElapsed(POLL_INTERVAL);
@@ -280,7 +280,7 @@ final class Uploader {
     /** Replaces this member's view of the store, even if the store has less than it had. */
     private void list() throws IOException {
         boolean isAudit = sinceAudit.hasElapsed(AUDIT_INTERVAL);
-        Match listed = isAudit ? matcher.search() : matcher.update(match);
+        HistoryMatch listed = isAudit ? matcher.search() : matcher.update(match);
         lossDetector.onListed(listed);
         if (isAudit) sinceAudit.restart();
         sinceListing.restart();
@@ -288,15 +288,15 @@ final class Uploader {
         // If that counted as waiting for the leader, each of them would start a history.
         if (!hasListed) waiting.restart();
         hasListed = true;
-        if (!(listed instanceof Match.Unverified)) sinceVerified.restart();
-        if (listed instanceof Match.Found found) {
+        if (!(listed instanceof HistoryMatch.Unverified)) sinceVerified.restart();
+        if (listed instanceof HistoryMatch.Found found) {
             List<WriterId> writers =
-                    match instanceof Match.Found previous
+                    match instanceof HistoryMatch.Found previous
                             ? found.head().writersSince(previous.head())
                             : List.of(found.head().end().writer());
             writers.stream().filter(other -> !other.equals(self)).forEach(this::onUploadBy);
         }
-        if (!(listed instanceof Match.Verified)) status.setUploading(false);
+        if (!(listed instanceof HistoryMatch.Verified)) status.setUploading(false);
         setMatch(listed);
     }
 
@@ -308,9 +308,9 @@ final class Uploader {
         if (takesPrecedence && !isLeader()) status.setUploading(false);
     }
 
-    private void setMatch(Match newMatch) {
+    private void setMatch(HistoryMatch newMatch) {
         match = newMatch;
-        if (newMatch instanceof Match.Found found) schedule.observe(found.head());
+        if (newMatch instanceof HistoryMatch.Found found) schedule.observe(found.head());
         status.update(newMatch);
     }
 
@@ -337,7 +337,7 @@ final class Uploader {
      */
     private boolean appendThrough(long index) throws IOException {
         Stopwatch duration = newStopwatch();
-        while (match instanceof Match.Verified verified && verified.head().index() < index) {
+        while (match instanceof HistoryMatch.Verified verified && verified.head().index() < index) {
             if (duration.hasElapsed(POLL_INTERVAL)) return false;
             List<LogEntry> entries = readEntries(verified.head().index() + 1, index);
             if (entries.isEmpty()) return false;
@@ -356,15 +356,15 @@ final class Uploader {
                 : entries;
     }
 
-    private void append(Match.Verified verified, List<LogEntry> entries) throws IOException {
-        Head head = verified.head();
+    private void append(HistoryMatch.Verified verified, List<LogEntry> entries) throws IOException {
+        HistoryEnd head = verified.head();
         long last = entries.getLast().index();
         List<TimeMark> marks = times.marks(head.index() + 1, last);
-        Anchor anchor = verified.anchor().advance(entries);
+        LogFingerprint anchor = verified.anchor().advance(entries);
         long revision = Math.max(head.end().revision(), times.revisionAt(last));
         SegmentName name =
                 head.nextSegment(
-                        new Stamp(
+                        new BackupPosition(
                                 last,
                                 revision,
                                 marks.getLast().time(),
@@ -377,8 +377,8 @@ final class Uploader {
         onUploaded(head.append(name), anchor);
     }
 
-    private void onUploaded(Head head, Anchor anchor) {
-        setMatch(new Match.Verified(head, anchor));
+    private void onUploaded(HistoryEnd head, LogFingerprint anchor) {
+        setMatch(new HistoryMatch.Verified(head, anchor));
         status.setUploading(true);
         sinceUpload.restart();
         waiting.restart();
@@ -390,13 +390,13 @@ final class Uploader {
         try {
             long index = snapshot.position().index();
             if (origin == Origin.CONTINUATION && !appendThrough(index)) return;
-            Optional<Head> previous =
-                    origin != Origin.FIRST && match instanceof Match.Found found
+            Optional<HistoryEnd> previous =
+                    origin != Origin.FIRST && match instanceof HistoryMatch.Found found
                             ? Optional.of(found.head())
                             : Optional.empty();
             // On a full disk, the state store lags behind the applied entries.
             if (previous.isPresent() && previous.get().index() > index) return;
-            Anchor anchor = Anchor.find(source, index);
+            LogFingerprint anchor = LogFingerprint.find(source, index);
             Generation generation = createGeneration(previous, origin, snapshot, anchor);
             var upload = new SnapshotUpload(store, writer, generation, objectBytes, newStopwatch());
             snapshotJob.start(() -> upload.run(snapshot, anchor));
@@ -407,24 +407,24 @@ final class Uploader {
 
     /** Creates a generation in the store. From then on it receives the log, snapshot or not. */
     private Generation createGeneration(
-            Optional<Head> previous, Origin origin, BackupSource.Snapshot snapshot, Anchor anchor)
+            Optional<HistoryEnd> previous, Origin origin, BackupSource.Snapshot snapshot, LogFingerprint anchor)
             throws IOException {
         long index = snapshot.position().index();
         Instant time = snapshotTime(previous, index);
-        var stamp = new Stamp(index, snapshot.revision(), time, anchor.fingerprint(), self);
-        History history = previous.map(Head::history).orElseGet(this::newHistory);
+        var stamp = new BackupPosition(index, snapshot.revision(), time, anchor.fingerprint(), self);
+        History history = previous.map(HistoryEnd::history).orElseGet(this::newHistory);
         var generation = new Generation(history, stamp, origin);
         writer.writeStart(generation);
         onGenerationStarted(generation);
         Optional<Generation> usableSnapshot =
-                origin == Origin.CONTINUATION ? previous.flatMap(Head::snapshot) : Optional.empty();
-        onUploaded(new Head(generation, usableSnapshot, 0, List.of()), anchor);
+                origin == Origin.CONTINUATION ? previous.flatMap(HistoryEnd::snapshot) : Optional.empty();
+        onUploaded(new HistoryEnd(generation, usableSnapshot, 0, List.of()), anchor);
         return generation;
     }
 
     /** Orders a second attempt at the same index after the first, despite clock skew. */
-    private Instant snapshotTime(Optional<Head> previous, long index) {
-        Instant now = environment.wallClock().instant();
+    private Instant snapshotTime(Optional<HistoryEnd> previous, long index) {
+        Instant now = context.wallClock().instant();
         return previous.map(head -> head.generation().stamp())
                 .filter(stamp -> stamp.index() == index && !now.isAfter(stamp.time()))
                 .map(stamp -> stamp.time().plusMillis(1))
@@ -433,9 +433,9 @@ final class Uploader {
 
     private History newHistory() {
         return new History(
-                matcher.creationTime(environment.wallClock().instant()),
+                matcher.creationTime(context.wallClock().instant()),
                 source.clusterId(),
-                environment.random().nextLong(),
+                context.random().nextLong(),
                 writer.encrypts());
     }
 
@@ -449,7 +449,7 @@ final class Uploader {
         if (generation.origin() == Origin.FIRST) {
             LOG.log(INFO, "started a new backup history", fields);
         }
-        if (match instanceof Match.Found found && followsGap(generation, found)) {
+        if (match instanceof HistoryMatch.Found found && followsGap(generation, found)) {
             status.onGap();
             fields.put("last-revision-before-gap", found.head().end().revision());
             LOG.log(
@@ -460,20 +460,20 @@ final class Uploader {
     }
 
     /** A gap ends the history if the member can no longer verify its end. */
-    private boolean followsGap(Generation generation, Match.Found previous) {
+    private boolean followsGap(Generation generation, HistoryMatch.Found previous) {
         return generation.origin() == Origin.GAP
-                || (previous instanceof Match.Unverified
+                || (previous instanceof HistoryMatch.Unverified
                         && matcher.wasLastVerified(previous.head().history())
                         && previous.head().index() < generation.stamp().index());
     }
 
     private void startMaintenanceIfDue() {
-        if (stopping || !(match instanceof Match.Verified(Head head, var _))) return;
+        if (stopping || !(match instanceof HistoryMatch.Verified(HistoryEnd head, var _))) return;
         lossDetector.scanIfDue(head);
         var _ = retentionJob.pollFinished();
         if (sinceRetention.hasElapsed(RETENTION_INTERVAL) && !retentionJob.isBusy()) {
             sinceRetention.restart();
-            Instant now = environment.wallClock().instant();
+            Instant now = context.wallClock().instant();
             retentionJob.start(() -> new Retention(store).apply(head.history(), policy, now));
         }
     }

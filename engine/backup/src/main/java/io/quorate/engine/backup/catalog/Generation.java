@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * @param stamp the point at which the snapshot was taken; its revision is exact
  * @param origin how the generation relates to the earlier ones
  */
-public record Generation(History history, Stamp stamp, Origin origin) {
+public record Generation(History history, BackupPosition stamp, Origin origin) {
     /** Orders the generations of a history from the oldest to the newest. */
     public static final Comparator<Generation> ORDER =
             Comparator.<Generation>comparingLong(generation -> generation.stamp.index())
@@ -21,7 +21,7 @@ public record Generation(History history, Stamp stamp, Origin origin) {
     static final String START = "start";
 
     private static final Pattern NAME =
-            Pattern.compile(Stamp.PATTERN + "-(first|continuation|gap)");
+            Pattern.compile(BackupPosition.PATTERN + "-(first|continuation|gap)");
 
     /** How a generation relates to the earlier ones of its history. */
     public enum Origin {
@@ -34,13 +34,13 @@ public record Generation(History history, Stamp stamp, Origin origin) {
     }
 
     static Optional<Generation> parse(History history, String name) {
-        return Names.parse(
+        return NameFields.parse(
                 NAME,
                 name,
                 in ->
                         new Generation(
                                 history,
-                                Stamp.parse(in),
+                                BackupPosition.parse(in),
                                 Origin.valueOf(in.text().toUpperCase(Locale.ROOT))),
                 Generation::name);
     }
@@ -66,6 +66,6 @@ public record Generation(History history, Stamp stamp, Origin origin) {
 
     /** Returns the name of a part of the snapshot. Parts are numbered from 0. */
     public String partPath(long part) {
-        return partsPath() + "/" + Names.padded(part);
+        return partsPath() + "/" + NameFields.padded(part);
     }
 }

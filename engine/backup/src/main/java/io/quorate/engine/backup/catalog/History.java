@@ -1,7 +1,7 @@
 package io.quorate.engine.backup.catalog;
 
-import static io.quorate.engine.backup.catalog.Names.DECIMAL;
-import static io.quorate.engine.backup.catalog.Names.HEX;
+import static io.quorate.engine.backup.catalog.NameFields.DECIMAL;
+import static io.quorate.engine.backup.catalog.NameFields.HEX;
 
 import java.time.Instant;
 import java.util.Comparator;
@@ -26,11 +26,11 @@ public record History(Instant created, long clusterId, long nonce, boolean encry
             Pattern.compile(DECIMAL + "-" + HEX + "-" + HEX + "(-encrypted|)");
 
     public History {
-        created = Names.roundUp(created);
+        created = NameFields.roundUp(created);
     }
 
     static Optional<History> parse(String name) {
-        return Names.parse(
+        return NameFields.parse(
                 NAME,
                 name,
                 in -> new History(in.time(), in.hex(), in.hex(), !in.text().isEmpty()),
@@ -39,12 +39,12 @@ public record History(Instant created, long clusterId, long nonce, boolean encry
 
     /** Returns the ID that operators use: the nonce, as 16 hexadecimal digits. */
     public String id() {
-        return Names.hex(nonce);
+        return NameFields.hex(nonce);
     }
 
     /** Returns the directory in the store. */
     public String path() {
-        return String.join("-", Long.toString(created.toEpochMilli()), Names.hex(clusterId), id())
+        return String.join("-", Long.toString(created.toEpochMilli()), NameFields.hex(clusterId), id())
                 + (encrypted ? "-encrypted" : "");
     }
 }

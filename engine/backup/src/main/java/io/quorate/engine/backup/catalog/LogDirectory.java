@@ -9,15 +9,15 @@ import java.util.regex.Pattern;
  * @param firstIndex the first index of the segment that started it
  */
 public record LogDirectory(Generation generation, long firstIndex) {
-    private static final Pattern NAME = Pattern.compile("log-" + Names.DECIMAL);
+    private static final Pattern NAME = Pattern.compile("log-" + NameFields.DECIMAL);
 
     static Optional<LogDirectory> parse(Generation generation, String name) {
-        return Names.parse(
+        return NameFields.parse(
                 NAME, name, in -> new LogDirectory(generation, in.decimal()), LogDirectory::name);
     }
 
     private String name() {
-        return "log-" + Names.padded(firstIndex);
+        return "log-" + NameFields.padded(firstIndex);
     }
 
     /** Returns the directory in the store. */

@@ -1,6 +1,6 @@
 package io.quorate.engine.backup.catalog;
 
-import static io.quorate.engine.backup.catalog.Names.DECIMAL;
+import static io.quorate.engine.backup.catalog.NameFields.DECIMAL;
 
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -15,7 +15,7 @@ public record ManifestName(Generation generation, long parts, long storedBytes) 
     private static final Pattern NAME = Pattern.compile("manifest-" + DECIMAL + "-" + DECIMAL);
 
     static Optional<ManifestName> parse(Generation generation, String name) {
-        return Names.parse(
+        return NameFields.parse(
                 NAME,
                 name,
                 in -> new ManifestName(generation, in.decimal(), in.decimal()),

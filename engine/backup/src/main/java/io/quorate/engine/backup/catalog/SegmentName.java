@@ -10,19 +10,19 @@ import java.util.regex.Pattern;
  * @param firstIndex the index of the first entry
  * @param stamp describes the last entry
  */
-public record SegmentName(LogDirectory directory, long firstIndex, Stamp stamp) {
+public record SegmentName(LogDirectory directory, long firstIndex, BackupPosition stamp) {
     /** Orders segments by their first index, and then by their last. */
     public static final Comparator<SegmentName> ORDER =
             Comparator.comparingLong(SegmentName::firstIndex)
                     .thenComparingLong(SegmentName::lastIndex);
 
-    private static final Pattern NAME = Pattern.compile(Names.DECIMAL + "-" + Stamp.PATTERN);
+    private static final Pattern NAME = Pattern.compile(NameFields.DECIMAL + "-" + BackupPosition.PATTERN);
 
     static Optional<SegmentName> parse(LogDirectory directory, String name) {
-        return Names.parse(
+        return NameFields.parse(
                         NAME,
                         name,
-                        in -> new SegmentName(directory, in.decimal(), Stamp.parse(in)),
+                        in -> new SegmentName(directory, in.decimal(), BackupPosition.parse(in)),
                         SegmentName::name)
                 .filter(segment -> segment.firstIndex <= segment.lastIndex());
     }
@@ -38,7 +38,7 @@ public record SegmentName(LogDirectory directory, long firstIndex, Stamp stamp) 
     }
 
     private String name() {
-        return Names.padded(firstIndex) + "-" + stamp;
+        return NameFields.padded(firstIndex) + "-" + stamp;
     }
 
     /** Returns the name in the store. */

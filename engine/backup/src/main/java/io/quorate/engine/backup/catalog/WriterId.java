@@ -8,14 +8,14 @@ package io.quorate.engine.backup.catalog;
  * @param nonce a random number that is chosen at each start
  */
 public record WriterId(long memberId, long nonce) {
-    static final String PATTERN = Names.HEX + "\\." + Names.HEX;
+    static final String PATTERN = NameFields.HEX + "\\." + NameFields.HEX;
 
-    static WriterId parse(Names.Fields in) {
+    static WriterId parse(NameFields.Fields in) {
         return new WriterId(in.hex(), in.hex());
     }
 
     @Override
     public String toString() {
-        return Names.hex(memberId) + "." + Names.hex(nonce);
+        return NameFields.hex(memberId) + "." + NameFields.hex(nonce);
     }
 }

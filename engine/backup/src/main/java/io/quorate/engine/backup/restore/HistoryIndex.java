@@ -6,7 +6,7 @@ import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.ManifestName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ public final class HistoryIndex {
      *
      * @param first a snapshot
      */
-    public record Range(Stamp first, Stamp last) {
+    public record Range(BackupPosition first, BackupPosition last) {
         /** Returns the last revision. A few later ones may be restorable too. */
         public long lastRevision() {
             return Math.max(first.revision(), last.revision());
@@ -39,13 +39,13 @@ public final class HistoryIndex {
      * @param complete whether the manifest and all parts exist
      */
     record Snapshot(Generation generation, Optional<ManifestName> manifest, boolean complete) {
-        Stamp stamp() {
+        BackupPosition stamp() {
             return generation.stamp();
         }
     }
 
     /** Segments of one directory that cover the log without holes. */
-    record Extent(LogDirectory directory, long firstIndex, Stamp last, long storedBytes) {}
+    record Extent(LogDirectory directory, long firstIndex, BackupPosition last, long storedBytes) {}
 
     private record ListedGeneration(Snapshot snapshot, List<Extent> extents) {}
 
@@ -118,7 +118,7 @@ public final class HistoryIndex {
         List<Extent> extents = new ArrayList<>();
         for (ListedSegment segment : segments) {
             long firstIndex = segment.name().firstIndex();
-            Stamp last = segment.name().stamp();
+            BackupPosition last = segment.name().stamp();
             long bytes = segment.storedBytes();
             if (!extents.isEmpty() && firstIndex <= extents.getLast().last().index() + 1) {
                 Extent previous = extents.removeLast();
@@ -132,7 +132,7 @@ public final class HistoryIndex {
     }
 
     /** Returns the stamp with the higher index, or else the one with the more exact revision. */
-    static Stamp later(Stamp a, Stamp b) {
+    static BackupPosition later(BackupPosition a, BackupPosition b) {
         if (a.index() != b.index()) return a.index() > b.index() ? a : b;
         return a.revision() >= b.revision() ? a : b;
     }
@@ -152,12 +152,12 @@ public final class HistoryIndex {
     }
 
     /** Returns the first point that the history is known to have had. */
-    Stamp first() {
+    BackupPosition first() {
         return snapshots.getFirst().stamp();
     }
 
     /** Returns the last point that the history is known to have had, restorable or not. */
-    public Stamp last() {
+    public BackupPosition last() {
         return stamps().reduce(first(), HistoryIndex::later);
     }
 
@@ -167,7 +167,7 @@ public final class HistoryIndex {
     }
 
     /** Returns the stamps of the snapshots and of the ends of the extents. */
-    Stream<Stamp> stamps() {
+    Stream<BackupPosition> stamps() {
         return Stream.concat(
                 snapshots.stream().map(Snapshot::stamp), extents.stream().map(Extent::last));
     }
@@ -190,7 +190,7 @@ public final class HistoryIndex {
     public List<Range> ranges() {
         List<Range> ranges = new ArrayList<>();
         for (Snapshot snapshot : snapshots) {
-            Stamp last = snapshot.stamp();
+            BackupPosition last = snapshot.stamp();
             if (!snapshot.complete()) continue;
             if (!ranges.isEmpty() && last.index() <= ranges.getLast().last().index()) continue;
             for (Extent extent : extents) {

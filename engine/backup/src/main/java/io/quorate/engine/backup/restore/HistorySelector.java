@@ -5,7 +5,7 @@ import io.quorate.engine.backup.catalog.Catalog.ListedSegment;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.SegmentName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.restore.HistoryIndex.Extent;
@@ -86,7 +86,7 @@ public final class HistorySelector {
     /** Returns whether a history has the same log as another, from the target to that one's end. */
     private boolean replaces(HistoryIndex index, HistoryIndex prefix, RestoreTarget target)
             throws IOException {
-        Stamp end = prefix.last();
+        BackupPosition end = prefix.last();
         return index.history().clusterId() == prefix.history().clusterId()
                 && (index.history().encrypted() || !prefix.history().encrypted())
                 && index.ranges().stream()
@@ -97,7 +97,7 @@ public final class HistorySelector {
     }
 
     /** Logs that share a request are equal up to it; see {@link LogPoint}. */
-    private boolean hasLastRequestOf(HistoryIndex index, Stamp end) throws IOException {
+    private boolean hasLastRequestOf(HistoryIndex index, BackupPosition end) throws IOException {
         long fingerprint = end.fingerprint();
         if (fingerprint == LogPoint.UNKNOWN) return false;
         if (index.stamps().anyMatch(stamp -> stamp.fingerprint() == fingerprint)) return true;
@@ -152,7 +152,7 @@ public final class HistorySelector {
      * A restore keeps the revision, but not the log index. The initial revision proves nothing: a
      * cluster with only v2 keys, users or leases shares it with an empty one.
      */
-    private static boolean hasNoLessData(Stamp newer, Stamp older) {
+    private static boolean hasNoLessData(BackupPosition newer, BackupPosition older) {
         return newer.revision() >= older.revision()
                 && (newer.revision() > INITIAL_REVISION || newer.index() >= older.index());
     }

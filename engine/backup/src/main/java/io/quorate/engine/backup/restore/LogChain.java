@@ -5,7 +5,7 @@ import io.quorate.engine.backup.catalog.Catalog.ListedSegment;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.SegmentName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
@@ -64,7 +64,7 @@ final class LogChain implements AutoCloseable {
     private final List<OpenSegment> open = new ArrayList<>();
 
     private LogPoint point;
-    private Stamp stamp;
+    private BackupPosition stamp;
 
     /** A process that uploaded the last entry, and all entries since {@link #lastHandover}. */
     private WriterId writer;
@@ -134,7 +134,7 @@ final class LogChain implements AutoCloseable {
     }
 
     /** Returns the latest stamp that is not after {@link #point}. */
-    Stamp stamp() {
+    BackupPosition stamp() {
         return stamp;
     }
 
@@ -261,7 +261,7 @@ final class LogChain implements AutoCloseable {
     }
 
     /** Continues at a point that the log does not lead to. */
-    void skipTo(LogPoint other, Stamp otherStamp) {
+    void skipTo(LogPoint other, BackupPosition otherStamp) {
         point = other;
         stamp = otherStamp;
         conflict = Optional.empty();

@@ -3,7 +3,7 @@ package io.quorate.engine.backup.restore;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Manifest;
@@ -70,7 +70,7 @@ public final class Replay {
     private final HistoryIndex index;
     private final RestoreTarget target;
     private final ProgressListener progress;
-    private final Problems problems = new Problems(MAX_PROBLEMS);
+    private final CorruptionReport problems = new CorruptionReport(MAX_PROBLEMS);
     private final List<String> notes = new ArrayList<>();
 
     /** Of the unreadable objects so far, the one that reaches furthest. */
@@ -329,7 +329,7 @@ public final class Replay {
     }
 
     private String describeEnd() {
-        Stamp last = index.last();
+        BackupPosition last = index.last();
         return "the backup ends at log index %d, written at %s"
                 .formatted(last.index(), last.time());
     }

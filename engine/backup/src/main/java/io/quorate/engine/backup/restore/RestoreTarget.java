@@ -1,6 +1,6 @@
 package io.quorate.engine.backup.restore;
 
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 
 import java.time.Instant;
 
@@ -10,7 +10,7 @@ public sealed interface RestoreTarget {
     long value();
 
     /** Returns a stamp in the unit of {@link #value}. */
-    long valueOf(Stamp stamp);
+    long valueOf(BackupPosition stamp);
 
     /** The end of the history. */
     record Latest() implements RestoreTarget {
@@ -20,7 +20,7 @@ public sealed interface RestoreTarget {
         }
 
         @Override
-        public long valueOf(Stamp stamp) {
+        public long valueOf(BackupPosition stamp) {
             return stamp.index();
         }
 
@@ -36,7 +36,7 @@ public sealed interface RestoreTarget {
      */
     record Revision(long value) implements RestoreTarget {
         @Override
-        public long valueOf(Stamp stamp) {
+        public long valueOf(BackupPosition stamp) {
             return stamp.revision();
         }
 
@@ -49,7 +49,7 @@ public sealed interface RestoreTarget {
     /** The state after the log entry with an index. */
     record Index(long value) implements RestoreTarget {
         @Override
-        public long valueOf(Stamp stamp) {
+        public long valueOf(BackupPosition stamp) {
             return stamp.index();
         }
 
@@ -67,7 +67,7 @@ public sealed interface RestoreTarget {
         }
 
         @Override
-        public long valueOf(Stamp stamp) {
+        public long valueOf(BackupPosition stamp) {
             return stamp.time().toEpochMilli();
         }
 

@@ -3,7 +3,7 @@ package io.quorate.engine.backup.restore;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Manifest;
@@ -49,13 +49,13 @@ public final class Verifier {
     private final Catalog catalog;
     private final HistoryIndex index;
     private final ProgressListener progress;
-    private final Problems problems = new Problems(MAX_PROBLEMS);
-    private final Problems warnings = new Problems(MAX_PROBLEMS);
+    private final CorruptionReport problems = new CorruptionReport(MAX_PROBLEMS);
+    private final CorruptionReport warnings = new CorruptionReport(MAX_PROBLEMS);
     private final Deque<IntactSnapshot> snapshots = new ArrayDeque<>();
     private final List<Range> ranges = new ArrayList<>();
 
     /** The snapshot from which the log has been followed, or empty after a hole. */
-    private Optional<Stamp> rangeStart = Optional.empty();
+    private Optional<BackupPosition> rangeStart = Optional.empty();
 
     private Optional<String> unreadable = Optional.empty();
 
@@ -167,7 +167,7 @@ public final class Verifier {
     }
 
     private void passSnapshot(LogChain chain, IntactSnapshot snapshot) {
-        Stamp stamp = snapshot.generation().stamp();
+        BackupPosition stamp = snapshot.generation().stamp();
         if (rangeStart.isPresent()) {
             if (chain.point().isCompatibleWith(snapshot.point())) return;
             problems.add(

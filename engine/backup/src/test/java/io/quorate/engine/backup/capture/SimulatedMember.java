@@ -64,7 +64,7 @@ final class SimulatedMember implements BackupSource {
                             decorator,
                             simulation.policy,
                             OBJECT_BYTES,
-                            simulation.environment(),
+                            simulation.context(),
                             status);
         }
 

@@ -62,8 +62,8 @@ final class Simulation {
         return random.nextDouble() < probability;
     }
 
-    Environment environment() {
-        return new Environment(
+    CaptureContext context() {
+        return new CaptureContext(
                 () -> nanos,
                 this::now,
                 random.split(),

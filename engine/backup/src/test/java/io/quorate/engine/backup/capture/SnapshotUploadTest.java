@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupWriter;
 
@@ -38,7 +38,7 @@ class SnapshotUploadTest {
         var generation =
                 new Generation(
                         new History(Instant.EPOCH, 1, 1, false),
-                        new Stamp(1, 1, Instant.EPOCH, 1, new WriterId(1, 1)),
+                        new BackupPosition(1, 1, Instant.EPOCH, 1, new WriterId(1, 1)),
                         Generation.Origin.FIRST);
         var upload =
                 new SnapshotUpload(
@@ -50,7 +50,7 @@ class SnapshotUploadTest {
 
         IOException failure =
                 assertThrows(
-                        IOException.class, () -> upload.run(member.openSnapshot(), Anchor.UNKNOWN));
+                        IOException.class, () -> upload.run(member.openSnapshot(), LogFingerprint.UNKNOWN));
 
         assertTrue(failure.getMessage().startsWith("abandoned a snapshot"));
         assertEquals(Duration.ofMinutes(5).toNanos(), nanos);

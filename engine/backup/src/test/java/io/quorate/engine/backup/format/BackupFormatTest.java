@@ -16,7 +16,7 @@ import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.catalog.SegmentName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
@@ -60,12 +60,12 @@ class BackupFormatTest {
         var generation =
                 new Generation(
                         new History(TIME, -1, 0xab, encrypted),
-                        new Stamp(7, 5, TIME, 11, WRITER),
+                        new BackupPosition(7, 5, TIME, 11, WRITER),
                         Generation.Origin.FIRST);
         return new SegmentName(
                 new LogDirectory(generation, 8),
                 8,
-                new Stamp(10, 7, TIME.plusSeconds(1), 13, WRITER));
+                new BackupPosition(10, 7, TIME.plusSeconds(1), 13, WRITER));
     }
 
     private byte[] writeSegment() throws IOException {

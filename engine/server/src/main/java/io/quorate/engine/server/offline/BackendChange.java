@@ -13,7 +13,7 @@ import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberLock;
 import io.quorate.engine.server.storage.MemberReplacement;
-import io.quorate.engine.server.storage.Progress;
+import io.quorate.engine.server.storage.ProgressLog;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
@@ -121,14 +121,14 @@ public final class BackendChange {
 
     private void copy(RaftLog log, Path directory) {
         StoragePlugin plugin = stores.requireDurablePlugin(Part.LOG);
-        var progress = new Progress("converting Raft log", 2 * (log.lastIndex() - log.baseIndex()));
+        var progress = new ProgressLog("converting Raft log", 2 * (log.lastIndex() - log.baseIndex()));
         StorageMigration.copyAndVerify(
                 log, () -> stores.openLog(plugin, directory), progress::advance);
     }
 
     private void copy(StateStore state, Path directory) {
         StoragePlugin plugin = stores.requireDurablePlugin(Part.STATE);
-        var progress = new Progress("converting state store", 2 * state.sizeInUse());
+        var progress = new ProgressLog("converting state store", 2 * state.sizeInUse());
         StorageMigration.copyAndVerify(
                 state, () -> stores.openState(plugin, directory), progress::advance);
     }

@@ -17,7 +17,7 @@ import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberLock;
 import io.quorate.engine.server.storage.MemberReplacement;
-import io.quorate.engine.server.storage.Progress;
+import io.quorate.engine.server.storage.ProgressLog;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.PartialRevision;
@@ -54,7 +54,6 @@ import java.util.stream.Stream;
  * until the rollback has been run again.
  */
 public final class MemberRollback {
-    private static final long MAX_READ_BYTES = 4 << 20;
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** An upper bound on the framing of an entry in the WAL. */
@@ -188,7 +187,7 @@ public final class MemberRollback {
     /** Searches the unapplied entries, and returns 0 if etcd can apply them all. */
     private static long lastIndexThatEtcdCannotApply(RaftLog log, LogPosition applied) {
         long index = 0;
-        for (List<LogEntry> chunk : chunksAfter(applied, log)) {
+        for (List<LogEntry> chunk : new LogChunks(log, applied.index())) {
             for (LogEntry entry : chunk) {
                 if (entry.type() == EntryType.NORMAL.ordinal()
                         && CommandCodec.requiredProtocol(entry.data()) != ClusterProtocol.ETCD) {
@@ -206,7 +205,7 @@ public final class MemberRollback {
         BoltWriter database = EtcdSnapshotFormat.planDatabase(view);
         byte[] v2Store = new EtcdSnapshotFormat(databaseFile, MemoryBudget.ofMaxHeap()).data(view);
         long logBytes = 0;
-        for (List<LogEntry> chunk : chunksAfter(applied, log)) logBytes += sizeInWal(chunk);
+        for (List<LogEntry> chunk : new LogChunks(log, applied.index())) logBytes += sizeInWal(chunk);
         DiskSpace.require(
                 "the rollback",
                 Map.of(
@@ -214,7 +213,7 @@ public final class MemberRollback {
                         walDir, logBytes + ETCD_STARTUP_BYTES));
 
         var progress =
-                new Progress(
+                new ProgressLog(
                         "converting data to etcd's format",
                         database.sizeInBytes() + logBytes,
                         progressLog);
@@ -224,7 +223,7 @@ public final class MemberRollback {
                 ConfState conf = ConfStates.of(view);
                 wal.writeSnapshot(snapDir, applied, conf.voters(), conf.learners(), v2Store);
             }
-            for (List<LogEntry> chunk : chunksAfter(applied, log)) {
+            for (List<LogEntry> chunk : new LogChunks(log, applied.index())) {
                 for (LogEntry entry : chunk) wal.append(entry);
                 progress.advance(sizeInWal(chunk));
             }
@@ -232,7 +231,7 @@ public final class MemberRollback {
         }
     }
 
-    private static void writeDatabase(BoltWriter database, Path file, Progress progress)
+    private static void writeDatabase(BoltWriter database, Path file, ProgressLog progress)
             throws IOException {
         Files.createFile(
                 file,
@@ -267,19 +266,4 @@ public final class MemberRollback {
         return entries.stream().mapToLong(e -> e.data().length + ENTRY_OVERHEAD_BYTES).sum();
     }
 
-    /** Reads the entries after a position lazily, in chunks of bounded size. */
-    private static Iterable<List<LogEntry>> chunksAfter(LogPosition position, RaftLog log) {
-        return () ->
-                Stream.iterate(
-                                readAfter(position.index(), log),
-                                chunk -> !chunk.isEmpty(),
-                                chunk -> readAfter(chunk.getLast().index(), log))
-                        .iterator();
-    }
-
-    private static List<LogEntry> readAfter(long index, RaftLog log) {
-        return index < log.lastIndex()
-                ? log.read(index + 1, log.lastIndex() + 1, MAX_READ_BYTES)
-                : List.of();
-    }
 }

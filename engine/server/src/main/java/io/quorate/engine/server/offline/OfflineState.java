@@ -1,5 +1,6 @@
 package io.quorate.engine.server.offline;
 
+import java.util.function.Supplier;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
@@ -28,11 +29,11 @@ public final class OfflineState implements AutoCloseable {
     private static final long LOCK_RETRY_MILLIS = 50;
 
     private final StateStore store;
-    private final ExecutorService backgroundExecutor;
+    private final OfflineStores stores;
 
-    private OfflineState(StateStore store, ExecutorService backgroundExecutor) {
+    private OfflineState(StateStore store, OfflineStores stores) {
         this.store = store;
-        this.backgroundExecutor = backgroundExecutor;
+        this.stores = stores;
     }
 
     /** Returns the state directory within a data directory. */
@@ -73,35 +74,22 @@ public final class OfflineState implements AutoCloseable {
                                                 + " from a snapshot"));
         StorageName name = StorageName.parse(marker.plugin());
         var storage = new ServerConfig.Storage(name.backend(), name.backend(), settings, plugins);
-        StoragePlugin plugin =
-                PluginRegistry.load(plugins).findStoragePlugin(name, Part.STATE, storage);
-        ExecutorService backgroundExecutor =
-                Executors.newCachedThreadPool(
-                        Thread.ofPlatform().daemon().name("storage-background-", 0).factory());
-        Stores.Env env =
-                new Stores.Env(
-                        directory,
-                        Stores.settings(storage, plugin, Part.STATE),
-                        Stores.memoryBudgetBytes(MemoryBudget.ofMaxHeap(), Part.STATE),
-                        backgroundExecutor,
-                        (timing, nanos) -> {},
-                        failure -> {});
-        boolean opened = false;
-        try {
-            OfflineState state =
-                    new OfflineState(open(plugin, env, lockTimeout), backgroundExecutor);
-            opened = true;
-            return state;
-        } finally {
-            if (!opened) backgroundExecutor.shutdown();
-        }
-    }
+PluginRegistry registry = PluginRegistry.load(plugins);
+StoragePlugin plugin = registry.findStoragePlugin(name, Part.STATE, storage);
+var stores = new OfflineStores(storage, registry);
+try {
+ return new OfflineState(open(() -> stores.openState(plugin, directory), lockTimeout), stores);
+} catch (RuntimeException | Error e) {
+ stores.close();
+ throw e;
+}
+}
 
-    private static StateStore open(StoragePlugin plugin, Stores.Env env, Duration timeout) {
+    private static StateStore open(Supplier<StateStore> opener, Duration timeout) {
         long start = System.nanoTime();
         while (true) {
             try {
-                return plugin.openState(env);
+                return opener.get();
             } catch (StorageException.LockedException e) {
                 boolean waitIndefinitely = timeout.isZero();
                 if (!waitIndefinitely && System.nanoTime() - start > timeout.toNanos()) throw e;
@@ -126,8 +114,6 @@ public final class OfflineState implements AutoCloseable {
 
     @Override
     public void close() {
-        try (backgroundExecutor) {
-            store.close();
-        }
+        try { store.close(); } finally { stores.closeAndWait(); }
     }
 }

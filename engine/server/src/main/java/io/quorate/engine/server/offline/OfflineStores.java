@@ -104,8 +104,10 @@ final class OfflineStores implements AutoCloseable {
                 failure -> {});
     }
 
-    @Override
-    public void close() {
+    /** Closes this, and waits for the background tasks of the closed stores. */
+void closeAndWait() { backgroundExecutor.close(); }
+
+@Override public void close() {
         backgroundExecutor.shutdown();
     }
 }

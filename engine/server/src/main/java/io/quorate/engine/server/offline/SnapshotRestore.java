@@ -1,5 +1,6 @@
 package io.quorate.engine.server.offline;
 
+import java.util.stream.IntStream;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltCursor;
@@ -51,54 +52,23 @@ public final class SnapshotRestore {
     public static final String DEFAULT_CLUSTER = ServerConfig.Bootstrap.DEFAULT_CLUSTER;
 
     private final Request request;
+private final RestoredMember member;
     private final BiConsumer<String, Map<String, Object>> log;
-    private final Path logDir;
-    private final Path stateDir;
 
     private SnapshotRestore(Request request, BiConsumer<String, Map<String, Object>> log) {
         this.request = request;
+this.member = request.member();
         this.log = log;
-        this.logDir = request.walDir.orElseGet(() -> ServerConfig.logDir(request.dataDir));
-        this.stateDir = ServerConfig.stateDir(request.dataDir);
     }
 
     /**
-     * The restore parameters. {@link RestoredMember} describes those that are not listed here.
+     * The restore parameters. 
      *
      * @param snapshot a snapshot file, the data directory of a stopped etcd 2.3 to 3.4, or {@code
      *     member/snap/db} in that of a stopped Quorate member
      * @param skipHashCheck whether to ignore a missing or wrong digest
      */
-    public record Request(
-            Path snapshot,
-            boolean skipHashCheck,
-            long revisionBump,
-            String name,
-            String peerUrls,
-            String initialCluster,
-            String token,
-            Path dataDir,
-            Optional<Path> walDir,
-            ServerConfig.Storage storage) {
-        public Request(Path snapshot, boolean skipHashCheck, RestoredMember member) {
-            this(
-                    snapshot,
-                    skipHashCheck,
-                    member.revisionBump(),
-                    member.name(),
-                    member.peerUrls(),
-                    member.initialCluster(),
-                    member.token(),
-                    member.dataDir(),
-                    member.walDir(),
-                    member.storage());
-        }
-
-        private RestoredMember member() {
-            return new RestoredMember(
-                    revisionBump, name, peerUrls, initialCluster, token, dataDir, walDir, storage);
-        }
-    }
+public record Request(Path snapshot, boolean skipHashCheck, RestoredMember member) {}
 
     /**
      * Runs the restore.
@@ -116,18 +86,18 @@ public final class SnapshotRestore {
     }
 
     private void run() throws IOException {
-        var target = new RestoredMemberWriter(request.member(), log);
+        var target = new RestoredMemberWriter(member, log);
         if (Files.isDirectory(request.snapshot)
                 && new MemberLayout(request.snapshot, Optional.empty()).hasQuorateData()) {
             throw new ConfigException(
                     ("%s is a data directory, not a snapshot; copy it with \"etcdutl backup"
                                     + " --with-v3 --data-dir %1$s --backup-dir %s\"")
-                            .formatted(request.snapshot, request.dataDir));
+                            .formatted(request.snapshot, member.dataDir()));
         }
         target.checkDirectories();
-        PluginRegistry plugins = PluginRegistry.load(request.storage.plugins());
+        PluginRegistry plugins = PluginRegistry.load(member.storage().plugins());
         target.checkPlugins(plugins);
-        try (var staging = StagedDataDirectory.acquire(request.dataDir, request.walDir)) {
+        try (var staging = StagedDataDirectory.acquire(member.dataDir(), member.walDir())) {
             if (EtcdDataDirectory.isEtcdDirectory(request.snapshot)) {
                 restoreFromEtcdDirectory(plugins, staging, target);
                 return;
@@ -156,7 +126,7 @@ public final class SnapshotRestore {
 
     /** Returns a snapshot of a stopped member, including the entries it has not applied. */
     private BoltFile export(Path dataDir, Path scratch) throws IOException {
-        ServerConfig.Storage storage = request.storage;
+        ServerConfig.Storage storage = member.storage();
         MemberBackup.run(
                 new MemberBackup.Request(
                         dataDir, Optional.empty(), scratch, Optional.empty(), true, storage));
@@ -224,7 +194,7 @@ public final class SnapshotRestore {
         return file;
     }
 
-    /** Returns the index of the last log entry that etcd applied to its database. */
+    /** Returns a number in the meta bucket, or 0 if it is absent. */
     private static long metaValue(BoltFile file, String key) {
         byte[] name = utf8(key);
         try (BoltCursor meta = file.cursor(utf8(Keyspaces.META.name()), name, null)) {
@@ -276,11 +246,7 @@ public final class SnapshotRestore {
 
     /** Formats bytes as Go prints a byte slice. */
     private static String formatGoBytes(byte[] bytes) {
-        Integer[] numbers = new Integer[bytes.length];
-        for (int i = 0; i < bytes.length; i++) numbers[i] = bytes[i] & 0xFF;
-        return Arrays.stream(numbers)
-                .map(String::valueOf)
-                .collect(Collectors.joining(" ", "[", "]"));
+return IntStream.range(0, bytes.length).mapToObj(i -> String.valueOf(bytes[i] & 0xFF))                .collect(Collectors.joining(" ", "[", "]"));
     }
 
     private void logStep(String message) {
@@ -290,10 +256,8 @@ public final class SnapshotRestore {
                         "path",
                         request.snapshot,
                         "wal-dir",
-                        logDir,
-                        "data-dir",
-                        request.dataDir,
-                        "snap-dir",
-                        stateDir));
+                        member.walDir().orElseGet(() -> ServerConfig.logDir(member.dataDir())), "data-dir",
+                        member.dataDir(),
+                        "snap-dir", ServerConfig.stateDir(member.dataDir())));
     }
 }

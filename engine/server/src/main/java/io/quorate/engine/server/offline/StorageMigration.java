@@ -1,5 +1,7 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.spi.storage.IoThread;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
@@ -41,18 +43,9 @@ import java.util.function.Supplier;
  * no member can start on the new directory.
  */
 public final class StorageMigration {
-    /** The maximum log payload held on the heap at a time. */
-    private static final long CHUNK_BYTES = 8 << 20;
-
     private static final int KEYSPACE_COUNT = 256;
 
-    private final Request request;
-    private final OfflineStores stores;
-
-    private StorageMigration(Request request, OfflineStores stores) {
-        this.request = request;
-        this.stores = stores;
-    }
+private StorageMigration() {}
 
     /**
      * The migration parameters.
@@ -87,43 +80,25 @@ public final class StorageMigration {
      */
     public static Result run(Request request) throws IOException {
         try (var stores = new OfflineStores(request.to)) {
-            return new StorageMigration(request, stores).run();
-        }
-    }
+            return run(request, stores); } }
 
-    private Result run() throws IOException {
-        DataDirectory.requireQuorateFormat(request.from);
-        MemberLayout source = new MemberLayout(request.from, request.fromWalDir);
-        Path sourceLogDir = source.logDir();
-        Path sourceStateDir = source.stateDir();
-        StoragePlugin sourceLogPlugin = stores.detectPlugin(sourceLogDir, Part.LOG);
-        StoragePlugin sourceStatePlugin = stores.detectPlugin(sourceStateDir, Part.STATE);
-        StoragePlugin targetLogPlugin = stores.requireDurablePlugin(Part.LOG);
-        StoragePlugin targetStatePlugin = stores.requireDurablePlugin(Part.STATE);
-        stores.rejectUnselectedDecorator();
-        // The source log and state stay locked until the end, so that the old member cannot start.
-        try (var target = StagedDataDirectory.acquire(request.into, Optional.empty());
-                RaftLog log = stores.openLog(sourceLogPlugin, sourceLogDir);
-                StateStore state = stores.openState(sourceStatePlugin, sourceStateDir)) {
-            DataDirectory staged = target.begin();
-            Digest logDigest =
-                    copyAndVerify(
-                            log, () -> stores.openLog(targetLogPlugin, staged.logDir()), _ -> {});
-            Digest stateDigest =
-                    copyAndVerify(
-                            state,
-                            () -> stores.openState(targetStatePlugin, staged.stateDir()),
-                            _ -> {});
-            Optional<String> transport =
-                    MemberDescriptor.read(source).map(MemberDescriptor::transport);
-            if (transport.isPresent()) {
-                target.describe(MemberDescriptor.of(request.to, transport.get()));
-            }
-            target.inheritIdentity(source);
-            target.commit();
-            return new Result(stateDigest.count, logDigest.count, stateDigest.hex, logDigest.hex);
-        }
-    }
+private static Result run(Request request, OfflineStores stores) throws IOException {
+ StoragePlugin logPlugin = stores.requireDurablePlugin(Part.LOG);
+ StoragePlugin statePlugin = stores.requireDurablePlugin(Part.STATE);
+ stores.rejectUnselectedDecorator();
+ // The source stays locked until the end, so that the old member cannot start.
+ try (var target = StagedDataDirectory.acquire(request.into, Optional.empty());
+      var source = StoppedMember.open(stores, request.from, request.fromWalDir)) {
+  DataDirectory staged = target.begin();
+  Digest log = copyAndVerify(source.log(), () -> stores.openLog(logPlugin, staged.logDir()), _ -> {});
+  Digest state = copyAndVerify(source.state(), () -> stores.openState(statePlugin, staged.stateDir()), _ -> {});
+  Optional<MemberDescriptor> descriptor = MemberDescriptor.read(source.layout());
+  if (descriptor.isPresent()) { target.describe(MemberDescriptor.of(request.to, descriptor.get().transport())); }
+  target.inheritIdentity(source.layout());
+  target.commit();
+  return new Result(state.count, log.count, state.hex, log.hex);
+ }
+}
 
     /**
      * Copies a log, reopens the copy and compares their digests.
@@ -191,29 +166,19 @@ public final class StorageMigration {
                 scanEntries(
                         from,
                         chunk -> {
-                            await(to.append(chunk, null));
+                            IoThread.await(to.append(chunk, null));
                             progress.accept(chunk.size());
                         });
-        await(to.append(List.of(), from.hardState()));
+        IoThread.await(to.append(List.of(), from.hardState()));
         return digest;
-    }
-
-    private static void await(java.util.concurrent.CompletableFuture<Void> future) {
-        try {
-            future.join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof StorageException cause ? cause : e;
-        }
     }
 
     private static Digest scanEntries(RaftLog log, Consumer<List<LogEntry>> consumer) {
         Hasher hasher = hashHeader(log);
-        long nextIndex = log.baseIndex() + 1;
-        while (nextIndex <= log.lastIndex()) {
-            List<LogEntry> chunk = log.read(nextIndex, log.lastIndex() + 1, CHUNK_BYTES);
+for (List<LogEntry> chunk : new LogChunks(log, log.baseIndex())) {
             for (LogEntry entry : chunk) hashEntry(hasher, entry);
             consumer.accept(chunk);
-            nextIndex += chunk.size();
+            
         }
         return new Digest(log.lastIndex() - log.baseIndex(), hasher.hex());
     }
@@ -262,16 +227,8 @@ public final class StorageMigration {
 
     /** Computes a SHA-256 digest over numbers and length-prefixed arrays. */
     private static final class Hasher {
-        private final MessageDigest digest;
-        private final ByteBuffer number = ByteBuffer.allocate(8);
-
-        Hasher() {
-            try {
-                digest = MessageDigest.getInstance("SHA-256");
-            } catch (NoSuchAlgorithmException e) {
-                throw new AssertionError("SHA-256 is required on every JVM", e);
-            }
-        }
+private final MessageDigest digest = BoltFile.sha256();
+private final ByteBuffer number = ByteBuffer.allocate(8);
 
         void add(long... numbers) {
             for (long value : numbers) digest.update(number.putLong(0, value).array());

@@ -8,7 +8,7 @@ import io.quorate.engine.formats.datadir.V2StoreSnapshot;
 import io.quorate.engine.server.compat.EtcdV2State;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DiskSpace;
-import io.quorate.engine.server.storage.Progress;
+import io.quorate.engine.server.storage.ProgressLog;
 import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.compat.EtcdReleaseLine;
 import io.quorate.engine.state.membership.Membership;
@@ -133,14 +133,14 @@ final class MemberConverter {
             var trialLoad =
                     CompletableFuture.runAsync(() -> StateMachine.open(database).close(), executor);
             long totalBytes = member.logBytes() + member.database().sizeInBytes();
-            var progress = new Progress("converting etcd data", totalBytes);
+            var progress = new ProgressLog("converting etcd data", totalBytes);
             writeState(state, progress);
             writeLog(log, progress);
             IoThread.await(trialLoad);
         }
     }
 
-    private void writeState(StateStore state, Progress progress) {
+    private void writeState(StateStore state, ProgressLog progress) {
         try (ReadView view = database.view();
                 SnapshotInstaller installer = state.beginInstall(member.applied())) {
             SnapshotImporter.importForSameCluster(
@@ -152,7 +152,7 @@ final class MemberConverter {
         }
     }
 
-    private void writeLog(RaftLog log, Progress progress) throws IOException {
+    private void writeLog(RaftLog log, ProgressLog progress) throws IOException {
         log.initialize(member.identity());
         if (member.snapshot().index() > 0) {
             log.reset(member.snapshot().index(), member.snapshot().term());
@@ -165,11 +165,11 @@ final class MemberConverter {
     /** Appends entries in batches of bounded size. The last batch is left to the caller. */
     private static final class BatchingAppender implements Consumer<LogEntry> {
         private final RaftLog log;
-        private final Progress progress;
+        private final ProgressLog progress;
         private List<LogEntry> batch = new ArrayList<>();
         private long batchBytes;
 
-        BatchingAppender(RaftLog log, Progress progress) {
+        BatchingAppender(RaftLog log, ProgressLog progress) {
             this.log = log;
             this.progress = progress;
         }
@@ -186,7 +186,7 @@ final class MemberConverter {
         }
     }
 
-    private record ReportingInstaller(SnapshotInstaller delegate, Progress progress)
+    private record ReportingInstaller(SnapshotInstaller delegate, ProgressLog progress)
             implements SnapshotInstaller {
         @Override
         public void put(Keyspace keyspace, byte[] key, byte[] value) {

@@ -67,7 +67,7 @@ class MemberBackupTest {
         SnapshotRestore.run(
                 new SnapshotRestore.Request(
                         directory.resolve(dataDirName).resolve("member/snap/db"),
-                        true,
+                        true, new RestoredMember(
                         0,
                         "default",
                         SnapshotRestore.DEFAULT_PEER_URL,
@@ -75,7 +75,7 @@ class MemberBackupTest {
                         "token",
                         directory.resolve("restored"),
                         Optional.empty(),
-                        Storage.of("file")),
+                        Storage.of("file"))),
                 (message, fields) -> {});
     }
 

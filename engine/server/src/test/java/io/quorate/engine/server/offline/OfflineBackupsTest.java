@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.server.config.ServerConfig;
 
@@ -27,7 +27,7 @@ class OfflineBackupsTest {
         var generation =
                 new Generation(
                         new History(Instant.EPOCH, 1, 1, true),
-                        new Stamp(1, 1, Instant.EPOCH, 0, new WriterId(1, 1)),
+                        new BackupPosition(1, 1, Instant.EPOCH, 0, new WriterId(1, 1)),
                         Generation.Origin.FIRST);
         Files.createDirectories(store.resolve(generation.path()));
         Files.createFile(store.resolve(generation.startPath()));

@@ -256,7 +256,7 @@ class SnapshotRestoreIT {
             Path snapshot, String target, long revisionBump) {
         return new SnapshotRestore.Request(
                 snapshot,
-                false,
+                false, new RestoredMember(
                 revisionBump,
                 "a",
                 PEER_URL,
@@ -264,7 +264,7 @@ class SnapshotRestoreIT {
                 "restored",
                 directory.resolve(target),
                 Optional.empty(),
-                Storage.of("file"));
+                Storage.of("file")));
     }
 
     private static ByteString utf8(String text) {

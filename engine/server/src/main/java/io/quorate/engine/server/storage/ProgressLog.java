@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /** Logs the progress of a long operation when it starts and every few seconds. Not thread-safe. */
-public final class Progress {
+public final class ProgressLog {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -18,7 +18,7 @@ public final class Progress {
     private long lastLogNanos;
 
     /** Logs to the server's log. */
-    public Progress(String message, long total) {
+    public ProgressLog(String message, long total) {
         this(message, total, (text, fields) -> LOG.log(System.Logger.Level.INFO, text, fields));
     }
 
@@ -27,7 +27,7 @@ public final class Progress {
      *
      * @param total the estimated amount of work, in any unit
      */
-    public Progress(String message, long total, BiConsumer<String, Map<String, Object>> log) {
+    public ProgressLog(String message, long total, BiConsumer<String, Map<String, Object>> log) {
         this.message = message;
         this.total = Math.max(total, 1);
         this.log = log;

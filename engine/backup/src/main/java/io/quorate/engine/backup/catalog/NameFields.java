@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Formats and parses the fields of names, independently of the locale. */
-final class Names {
+final class NameFields {
     /** A group that matches a non-negative number, without overflowing a long. */
     static final String DECIMAL = "([0-9]{1,18})";
 
@@ -18,7 +18,7 @@ final class Names {
     private static final int PADDED_DIGITS = 15;
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private Names() {}
+    private NameFields() {}
 
     /** Formats a number so that names sort in numeric order for a person who lists them. */
     static String padded(long value) {

@@ -13,12 +13,12 @@ import java.util.List;
  *     members without the writer's key can compare it, and so must not depend on the data
  * @param digest a hash of its position and data, which goes inside objects
  */
-record Anchor(long index, long fingerprint, long digest) {
+record LogFingerprint(long index, long fingerprint, long digest) {
     /** Stands for an anchor that has been compacted. */
-    static final Anchor UNKNOWN = new Anchor(0, LogPoint.UNKNOWN, LogPoint.UNKNOWN);
+    static final LogFingerprint UNKNOWN = new LogFingerprint(0, LogPoint.UNKNOWN, LogPoint.UNKNOWN);
 
     /** Returns the anchor of an applied index. */
-    static Anchor find(BackupSource source, long index) {
+    static LogFingerprint find(BackupSource source, long index) {
         for (long i = index; i > 0; i--) {
             List<LogEntry> entries = source.read(i, i, Long.MAX_VALUE);
             if (entries.isEmpty()) break;
@@ -28,7 +28,7 @@ record Anchor(long index, long fingerprint, long digest) {
     }
 
     /** Returns the anchor after more entries. */
-    Anchor advance(List<LogEntry> entries) {
+    LogFingerprint advance(List<LogEntry> entries) {
         for (LogEntry entry : entries.reversed()) {
             if (LogPoint.isAnchor(entry)) return of(entry);
         }
@@ -39,7 +39,7 @@ record Anchor(long index, long fingerprint, long digest) {
         return fingerprint != LogPoint.UNKNOWN;
     }
 
-    private static Anchor of(LogEntry request) {
-        return new Anchor(request.index(), LogPoint.fingerprint(request), LogPoint.digest(request));
+    private static LogFingerprint of(LogEntry request) {
+        return new LogFingerprint(request.index(), LogPoint.fingerprint(request), LogPoint.digest(request));
     }
 }

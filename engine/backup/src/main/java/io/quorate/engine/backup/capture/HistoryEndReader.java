@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Finds the {@link Head} of a history, normally with three short listings. Not thread-safe. */
-final class HeadReader {
+/** Finds the {@link HistoryEnd} of a history, normally with three short listings. Not thread-safe. */
+final class HistoryEndReader {
     private final Catalog catalog;
 
     /**
@@ -30,7 +30,7 @@ final class HeadReader {
     /** The last hole that was found. */
     private Optional<MissingSegment> missingSegment = Optional.empty();
 
-    HeadReader(Catalog catalog) {
+    HistoryEndReader(Catalog catalog) {
         this.catalog = catalog;
     }
 
@@ -61,7 +61,7 @@ final class HeadReader {
     }
 
     /** Returns the head of a history, or empty if it has no objects. */
-    Optional<Head> read(History history) throws IOException {
+    Optional<HistoryEnd> read(History history) throws IOException {
         List<Generation> generations = catalog.generations(history);
         for (int i = generations.size() - 1; i >= 0; i--) {
             Generation newest = generations.get(i);
@@ -69,7 +69,7 @@ final class HeadReader {
             if (contents.isEmpty()) continue;
             boolean complete = isComplete(newest, contents);
             return Optional.of(
-                    new Head(
+                    new HistoryEnd(
                             newest,
                             complete && !hasMissingSegment(newest)
                                     ? Optional.of(newest)

@@ -4,7 +4,7 @@ import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.SegmentName;
-import io.quorate.engine.backup.catalog.Stamp;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param pendingParts how many parts the newest snapshot has so far, or 0 if it is complete
  * @param segments the segments in the generation's last log directory
  */
-record Head(
+record HistoryEnd(
         Generation generation,
         Optional<Generation> snapshot,
         int pendingParts,
@@ -35,15 +35,15 @@ record Head(
     }
 
     /** Returns the stamps of the generation and of the segments. */
-    List<Stamp> stamps() {
+    List<BackupPosition> stamps() {
         return Stream.concat(
                         Stream.of(generation.stamp()), segments.stream().map(SegmentName::stamp))
                 .toList();
     }
 
     /** Returns the stamp of the object that reaches furthest. */
-    Stamp end() {
-        return stamps().stream().max(Comparator.comparingLong(Stamp::index)).orElseThrow();
+    BackupPosition end() {
+        return stamps().stream().max(Comparator.comparingLong(BackupPosition::index)).orElseThrow();
     }
 
     long index() {
@@ -55,15 +55,15 @@ record Head(
     }
 
     /** Returns the writers of the objects that an earlier head did not have. */
-    List<WriterId> writersSince(Head earlier) {
-        List<Stamp> added = new ArrayList<>(stamps());
+    List<WriterId> writersSince(HistoryEnd earlier) {
+        List<BackupPosition> added = new ArrayList<>(stamps());
         added.removeAll(earlier.stamps());
         if (pendingParts > earlier.pendingParts) added.add(generation.stamp());
-        return added.stream().map(Stamp::writer).distinct().toList();
+        return added.stream().map(BackupPosition::writer).distinct().toList();
     }
 
     /** Returns the name for the segment that continues this head. */
-    SegmentName nextSegment(Stamp stamp) {
+    SegmentName nextSegment(BackupPosition stamp) {
         long firstIndex = index() + 1;
         LogDirectory directory =
                 hasRoom()
@@ -73,10 +73,10 @@ record Head(
     }
 
     /** Returns the head after the {@link #nextSegment} has been uploaded. */
-    Head append(SegmentName segment) {
+    HistoryEnd append(SegmentName segment) {
         List<SegmentName> appended = new ArrayList<>(hasRoom() ? segments : List.of());
         appended.add(segment);
-        return new Head(generation, snapshot, pendingParts, appended);
+        return new HistoryEnd(generation, snapshot, pendingParts, appended);
     }
 
     private boolean hasRoom() {

@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Collects the first few descriptions of corruption, and counts the others. Not thread-safe. */
-final class Problems {
+final class CorruptionReport {
     private final int limit;
     private final List<String> messages = new ArrayList<>();
     private long omitted;
 
-    Problems(int limit) {
+    CorruptionReport(int limit) {
         this.limit = limit;
     }
 

@@ -9,7 +9,7 @@ import java.time.Duration;
  * Shows a bar for each phase on standard error. On a terminal it is redrawn in place; otherwise a
  * line is printed every few seconds. Not thread-safe.
  */
-final class ProgressBar implements ProgressListener, AutoCloseable {
+final class PhaseProgressBar implements ProgressListener, AutoCloseable {
     private static final int WIDTH = 40;
     private static final Duration REDRAW_INTERVAL = Duration.ofMillis(100);
     private static final Duration LINE_INTERVAL = Duration.ofSeconds(2);
@@ -20,7 +20,7 @@ final class ProgressBar implements ProgressListener, AutoCloseable {
     private long lastDrawNanos;
     private boolean isLineOpen;
 
-    ProgressBar(Terminal terminal, boolean isInteractive) {
+    PhaseProgressBar(Terminal terminal, boolean isInteractive) {
         this.terminal = terminal;
         this.isInteractive = isInteractive;
     }

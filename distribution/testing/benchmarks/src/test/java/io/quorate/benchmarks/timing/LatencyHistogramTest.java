@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-final class HistogramTest {
+final class LatencyHistogramTest {
     @Test
     void quantilesAreWithinOnePercentOverTheWholeRange() {
         for (long nanos = 1; nanos < 1L << 40; nanos = 3 * nanos + 1) {
-            Histogram histogram = new Histogram();
+            LatencyHistogram histogram = new LatencyHistogram();
             histogram.record(nanos);
             histogram.record(1L << 41);
             assertEquals(nanos, histogram.quantile(0.5), nanos * 0.01);
@@ -18,9 +18,9 @@ final class HistogramTest {
 
     @Test
     void mergedHistogramHasAccurateQuantiles() {
-        Histogram merged = new Histogram();
+        LatencyHistogram merged = new LatencyHistogram();
         for (int part = 0; part < 4; part++) {
-            Histogram partial = new Histogram();
+            LatencyHistogram partial = new LatencyHistogram();
             for (int i = 1; i <= 2500; i++) partial.record(part * 2500L + i);
             merged.add(partial);
         }
@@ -34,10 +34,10 @@ final class HistogramTest {
     @Test
     void correctionAddsRequestsOmittedDuringStall() {
         // One request every 10 us: 99 fast responses, then a stall of 1,000 us.
-        Histogram closedLoop = new Histogram();
+        LatencyHistogram closedLoop = new LatencyHistogram();
         for (int i = 0; i < 99; i++) closedLoop.record(10_000);
         closedLoop.record(1_000_000);
-        Histogram corrected = closedLoop.correctedForCoordinatedOmission(10_000);
+        LatencyHistogram corrected = closedLoop.correctedForCoordinatedOmission(10_000);
         assertEquals(100 + 99, corrected.count());
         assertEquals(1_000_000, corrected.max());
         assertTrue(closedLoop.quantile(0.9) < 11_000);
@@ -46,9 +46,9 @@ final class HistogramTest {
 
     @Test
     void correctionAddsNothingWithoutStalls() {
-        Histogram closedLoop = new Histogram();
+        LatencyHistogram closedLoop = new LatencyHistogram();
         for (int i = 0; i < 100; i++) closedLoop.record(9_000);
         assertEquals(100, closedLoop.correctedForCoordinatedOmission(10_000).count());
-        assertEquals(0, new Histogram().correctedForCoordinatedOmission(1).count());
+        assertEquals(0, new LatencyHistogram().correctedForCoordinatedOmission(1).count());
     }
 }

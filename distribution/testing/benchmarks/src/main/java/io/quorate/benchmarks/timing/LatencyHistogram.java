@@ -1,14 +1,15 @@
 package io.quorate.benchmarks.timing;
 
+import org.HdrHistogram.Histogram;
 /**
  * Latencies in nanoseconds: an HdrHistogram with a precision of 1 percent, and the exact maximum.
  * Not thread-safe; each thread records into its own histogram, and they are merged afterwards.
  */
-public final class Histogram {
+public final class LatencyHistogram {
     private static final int SIGNIFICANT_DIGITS = 2;
 
-    private final org.HdrHistogram.Histogram values =
-            new org.HdrHistogram.Histogram(SIGNIFICANT_DIGITS);
+    private final Histogram values =
+            new Histogram(SIGNIFICANT_DIGITS);
     private long max;
 
     /** Records a latency, which must not be negative. */
@@ -17,7 +18,7 @@ public final class Histogram {
         max = Math.max(max, nanos);
     }
 
-    public void add(Histogram other) {
+    public void add(LatencyHistogram other) {
         values.add(other.values);
         max = Math.max(max, other.max);
     }
@@ -39,9 +40,9 @@ public final class Histogram {
      * Returns a copy that is corrected for coordinated omission: it includes the requests that a
      * client with a fixed interval would have sent while it was waiting for a response.
      */
-    public Histogram correctedForCoordinatedOmission(long intervalNanos) {
+    public LatencyHistogram correctedForCoordinatedOmission(long intervalNanos) {
         if (intervalNanos < 1) throw new IllegalArgumentException("the interval must be positive");
-        Histogram corrected = new Histogram();
+        LatencyHistogram corrected = new LatencyHistogram();
         corrected.values.addWhileCorrectingForCoordinatedOmission(values, intervalNanos);
         corrected.max = max;
         return corrected;

@@ -11,11 +11,11 @@ import java.util.random.RandomGenerator;
  *
  * @param nanoTime a monotonic clock, for timeouts
  * @param wallClock the time of day, for names and retention
- * @param random chooses IDs and staggers takeovers
+ * @param random chooses IDs and staggers failovers
  * @param background runs snapshot uploads, scans and retention, without delaying each other
  * @param onFailure receives each failure, on any thread
  */
-record Environment(
+record CaptureContext(
         LongSupplier nanoTime,
         InstantSource wallClock,
         RandomGenerator random,

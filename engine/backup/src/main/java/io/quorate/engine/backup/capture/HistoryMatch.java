@@ -4,13 +4,13 @@ package io.quorate.engine.backup.capture;
  * The history in the store that is closest to this member's log, and what the member may do with
  * it.
  */
-sealed interface Match {
+sealed interface HistoryMatch {
     /** The store has no history that could be this cluster's. */
-    record None() implements Match {}
+    record None() implements HistoryMatch {}
 
     /** There is such a history. */
-    sealed interface Found extends Match {
-        Head head();
+    sealed interface Found extends HistoryMatch {
+        HistoryEnd head();
 
         /** Returns whether the history leaves nothing to upload for an applied index. */
         default boolean covers(long appliedIndex) {
@@ -23,7 +23,7 @@ sealed interface Match {
      *
      * @param anchor the anchor at the end
      */
-    record Verified(Head head, Anchor anchor) implements Found {}
+    record Verified(HistoryEnd head, LogFingerprint anchor) implements Found {}
 
     /**
      * The history ends with an entry of this member's log, but it is encrypted and the member is
@@ -31,7 +31,7 @@ sealed interface Match {
      *
      * @param anchor the anchor at the end
      */
-    record Encrypted(Head head, Anchor anchor) implements Found {}
+    record Encrypted(HistoryEnd head, LogFingerprint anchor) implements Found {}
 
     /**
      * The history may or may not be this cluster's, because this member or the writer lacks its
@@ -39,7 +39,7 @@ sealed interface Match {
      *
      * @param anchor this member's anchor at the end, if it has it
      */
-    record Unverified(Head head, Anchor anchor) implements Found {
+    record Unverified(HistoryEnd head, LogFingerprint anchor) implements Found {
         /** An equal index may be a coincidence. */
         @Override
         public boolean covers(long appliedIndex) {

@@ -1,7 +1,7 @@
 package io.quorate.engine.backup.catalog;
 
-import static io.quorate.engine.backup.catalog.Names.DECIMAL;
-import static io.quorate.engine.backup.catalog.Names.HEX;
+import static io.quorate.engine.backup.catalog.NameFields.DECIMAL;
+import static io.quorate.engine.backup.catalog.NameFields.HEX;
 
 import java.time.Instant;
 
@@ -16,26 +16,26 @@ import java.time.Instant;
  *     revealing any data; 0 if unknown
  * @param writer who uploaded the object
  */
-public record Stamp(long index, long revision, Instant time, long fingerprint, WriterId writer) {
+public record BackupPosition(long index, long revision, Instant time, long fingerprint, WriterId writer) {
     static final String PATTERN =
             DECIMAL + "-r" + DECIMAL + "-t" + DECIMAL + "-" + HEX + "-" + WriterId.PATTERN;
 
-    public Stamp {
-        time = Names.roundUp(time);
+    public BackupPosition {
+        time = NameFields.roundUp(time);
     }
 
-    static Stamp parse(Names.Fields in) {
-        return new Stamp(in.decimal(), in.decimal(), in.time(), in.hex(), WriterId.parse(in));
+    static BackupPosition parse(NameFields.Fields in) {
+        return new BackupPosition(in.decimal(), in.decimal(), in.time(), in.hex(), WriterId.parse(in));
     }
 
     @Override
     public String toString() {
         return String.join(
                 "-",
-                Names.padded(index),
+                NameFields.padded(index),
                 "r" + revision,
                 "t" + time.toEpochMilli(),
-                Names.hex(fingerprint),
+                NameFields.hex(fingerprint),
                 writer.toString());
     }
 }
