@@ -10,11 +10,6 @@ import java.util.function.UnaryOperator;
 /**
  * An immutable node in a command tree, modelled on cobra's {@code Command}.
  *
- * @param use the command's name, optionally followed by a space and a synopsis of its arguments
- * @param summary the one-line summary in the parent's command list
- * @param description the long help text; if empty, the summary is used
- * @param example usage examples for the help, or empty
- * @param group the heading under which the parent lists it, or empty
  * @param flags the flags of this command only
  * @param persistentFlags the flags that all subcommands inherit
  * @param children the subcommands, in declaration order
@@ -23,25 +18,27 @@ import java.util.function.UnaryOperator;
  * @param action the implementation; a command without one prints its help
  */
 public record Command(
-        String use,
-        String summary,
-        String description,
-        String example,
-        String group,
-        List<Flag> flags,
+        Help help, List<Flag> flags,
         List<Flag> persistentFlags,
         List<Command> children,
         List<String> choices,
         Optional<Action> action) {
 
-    /** Creates a runnable command without subcommands. */
+    /**
+ * The texts of a command.
+ *
+ * @param use the command's name, optionally followed by a space and a synopsis of its arguments
+ * @param summary the one-line summary in the parent's command list
+ * @param description the long help text; if empty, the summary is used
+ * @param example usage examples for the help, or empty
+ * @param group the heading under which the parent lists it, or empty
+ */
+public record Help(String use, String summary, String description, String example, String group) {}
+
+/** Creates a runnable command without subcommands. */
     public static Command leaf(String use, String summary, Action action, Flag... flags) {
-        return new Command(
-                use,
-                summary,
-                "",
-                "",
-                "",
+        Help help = new Help(use, summary, "", "", "");
+return new Command(help,
                 List.of(flags),
                 List.of(),
                 List.of(),
@@ -52,12 +49,8 @@ public record Command(
     /** Creates a command that only groups subcommands. */
     public static Command parent(
             String use, String summary, String description, Command... children) {
-        return new Command(
-                use,
-                summary,
-                description,
-                "",
-                "",
+        Help help = new Help(use, summary, description, "", "");
+return new Command(help,
                 List.of(),
                 List.of(),
                 List.of(children),
@@ -67,57 +60,36 @@ public record Command(
 
     /** Returns a copy that is listed under the given heading. */
     public Command withGroup(String value) {
-        return new Command(
-                use,
-                summary,
-                description,
-                example,
-                value,
-                flags,
-                persistentFlags,
-                children,
-                choices,
-                action);
+        return withHelp(new Help(help.use,
+                help.summary,
+                help.description,
+                help.example,
+                value));
     }
 
     /** Returns a copy with a long help text. */
     public Command withDescription(String value) {
-        return new Command(
-                use,
-                summary,
+        return withHelp(new Help(help.use,
+                help.summary,
                 value,
-                example,
-                group,
-                flags,
-                persistentFlags,
-                children,
-                choices,
-                action);
+                help.example,
+                help.group));
     }
 
     /** Returns a copy with usage examples. */
     public Command withExample(String value) {
-        return new Command(
-                use,
-                summary,
-                description,
+        return withHelp(new Help(help.use,
+                help.summary,
+                help.description,
                 value,
-                group,
-                flags,
-                persistentFlags,
-                children,
-                choices,
-                action);
+                help.group));
     }
 
-    /** Returns a copy with flags that its subcommands inherit. */
+    private Command withHelp(Help value) { return new Command(value, flags, persistentFlags, children, choices, action); }
+
+/** Returns a copy with flags that its subcommands inherit. */
     public Command withPersistentFlags(Flag... values) {
-        return new Command(
-                use,
-                summary,
-                description,
-                example,
-                group,
+        return new Command(help,
                 flags,
                 List.of(values),
                 children,
@@ -127,12 +99,7 @@ public record Command(
 
     /** Returns a copy that takes exactly one argument, which must be one of these values. */
     public Command withChoices(String... values) {
-        return new Command(
-                use,
-                summary,
-                description,
-                example,
-                group,
+        return new Command(help,
                 flags,
                 persistentFlags,
                 children,
@@ -142,12 +109,7 @@ public record Command(
 
     /** Returns a copy of the tree with {@code mapper} applied to every action. */
     public Command mapActions(UnaryOperator<Action> mapper) {
-        return new Command(
-                use,
-                summary,
-                description,
-                example,
-                group,
+        return new Command(help,
                 flags,
                 persistentFlags,
                 children.stream().map(child -> child.mapActions(mapper)).toList(),
@@ -158,12 +120,7 @@ public record Command(
     Command withFlag(Flag flag) {
         List<Flag> newFlags = new ArrayList<>(flags);
         newFlags.add(flag);
-        return new Command(
-                use,
-                summary,
-                description,
-                example,
-                group,
+        return new Command(help,
                 newFlags,
                 persistentFlags,
                 children,
@@ -174,12 +131,7 @@ public record Command(
     Command withChild(Command child) {
         List<Command> newChildren = new ArrayList<>(children);
         newChildren.add(child);
-        return new Command(
-                use,
-                summary,
-                description,
-                example,
-                group,
+        return new Command(help,
                 flags,
                 persistentFlags,
                 newChildren,
@@ -187,10 +139,10 @@ public record Command(
                 action);
     }
 
-    /** Returns the command's name, the first word of {@link #use}. */
+    /** Returns the command's name, the first word of {@link Help#use}. */
     public String name() {
-        int space = use.indexOf(' ');
-        return space < 0 ? use : use.substring(0, space);
+        int space = help.use.indexOf(' ');
+return space < 0 ? help.use : help.use.substring(0, space);
     }
 
     boolean isRunnable() {

@@ -25,7 +25,7 @@ final class HelpFormatter {
     String help(CommandPath path) {
         Command command = path.last();
         String text =
-                (command.description().isEmpty() ? command.summary() : command.description())
+                (command.help().description().isEmpty() ? command.help().summary() : command.help().description())
                         .stripTrailing();
         return (text.isEmpty() ? "" : text + "\n\n") + usage(path);
     }
@@ -37,8 +37,8 @@ final class HelpFormatter {
         if (command.isRunnable()) out.append("\n  ").append(useLine(path));
         boolean hasSubcommands = !command.children().isEmpty();
         if (hasSubcommands) out.append("\n  ").append(path.fullName()).append(" [command]");
-        if (!command.example().isEmpty()) {
-            out.append("\n\nExamples:\n").append(command.example());
+        if (!command.help().example().isEmpty()) {
+            out.append("\n\nExamples:\n").append(command.help().example());
         }
         if (hasSubcommands) appendSubcommands(out, path);
         appendFlags(out, "\n\nFlags:\n", command.localFlags());
@@ -60,7 +60,7 @@ final class HelpFormatter {
                                 + " ";
         // A command with fixed choices shows only those in its synopsis.
         String flagsSuffix = path.last().choices().isEmpty() ? " [flags]" : "";
-        return parentNames + path.last().use() + flagsSuffix;
+        return parentNames + path.last().help().use() + flagsSuffix;
     }
 
     private void appendSubcommands(StringBuilder out, CommandPath path) {
@@ -80,14 +80,14 @@ final class HelpFormatter {
         for (String group : groups) {
             out.append("\n\n").append(group);
             sortedCommands.stream()
-                    .filter(child -> child.group().equals(group))
+                    .filter(child -> child.help().group().equals(group))
                     .forEach(child -> appendCommand(out, child, width));
         }
     }
 
     private static void appendCommand(StringBuilder out, Command child, int width) {
         String name = child.name() + " ".repeat(width - child.name().length());
-        out.append("\n  ").append(name).append(' ').append(child.summary());
+        out.append("\n  ").append(name).append(' ').append(child.help().summary());
     }
 
     private static void appendFlags(StringBuilder out, String heading, List<Flag> flags) {

@@ -175,7 +175,7 @@ final class ShellCompletion {
             command.children().stream()
                     .filter(child -> child.name().startsWith(partialArg))
                     .sorted(Comparator.comparing(Command::name))
-                    .forEach(child -> candidates.add(child.name() + "\t" + child.summary()));
+                    .forEach(child -> candidates.add(child.name() + "\t" + child.help().summary()));
         }
         if (isFirstArgument) {
             command.choices().stream()

@@ -85,13 +85,13 @@ public final class PluginsCommand {
                                         + "pass --sha256 or, over HTTPS only, publish it at the same"
                                         + " URL plus .sha256.");
         Command pluginsCommand =
-                new Command(
+                new Command(new Command.Help(
                         "plugins [command]",
                         "Lists, installs and removes plugins",
                         "Lists the installed plugins. The subcommands install, remove and verify"
                                 + " them.",
                         "",
-                        "",
+                        ""),
                         List.of(FORMAT_FLAG),
                         List.of(DIRECTORY_FLAG),
                         List.of(
@@ -243,7 +243,7 @@ public final class PluginsCommand {
             throw new ConfigException(
                     invocation.command().name()
                             + " takes one argument: "
-                            + invocation.command().use());
+                            + invocation.command().help().use());
         }
         return Latin1Strings.decodeUtf8(invocation.arguments().getFirst());
     }

@@ -17,7 +17,6 @@ public final class ExitException extends RuntimeException {
     public static final int INVALID_INPUT = 3;
     public static final int BAD_FEATURE = 4;
     public static final int INTERRUPTED = 5;
-    public static final int IO = 6;
     public static final int BAD_ARGUMENTS = 128;
 
     private final int code;

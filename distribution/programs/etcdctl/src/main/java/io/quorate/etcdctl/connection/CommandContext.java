@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.connection;
 
+import io.grpc.MethodDescriptor;
 import java.util.concurrent.ThreadFactory;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
@@ -117,7 +118,22 @@ private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("
         return value.isPositive() ? value : Duration.ofNanos(1);
     }
 
-    /** Returns a client that applies {@code --command-timeout} to each request. */
+    /** Sends one idempotent request with {@code --command-timeout}, on a new client. */
+public <ReqT, RespT> RespT read(MethodDescriptor<ReqT, RespT> method, ReqT request) {
+ try (EtcdctlClient client = connect()) { return client.read(method, request); }
+}
+
+/** Like {@link #read}, but without a timeout. */
+public <ReqT, RespT> RespT readWithoutTimeout(MethodDescriptor<ReqT, RespT> method, ReqT request) {
+ try (EtcdctlClient client = connectWithoutTimeout()) { return client.read(method, request); }
+}
+
+/** Like {@link #read}, but retries only if no member has received the request. */
+public <ReqT, RespT> RespT write(MethodDescriptor<ReqT, RespT> method, ReqT request) {
+ try (EtcdctlClient client = connect()) { return client.write(method, request); }
+}
+
+/** Returns a client that applies {@code --command-timeout} to each request. */
     public EtcdctlClient connect() {
         return connect(config, timeout());
     }
@@ -178,18 +194,7 @@ private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("
                                 flags.getString("password"),
                                 "Password: ",
                                 terminal);
-        ClientConfig config =
-                ClientConfig.of("127.0.0.1:2379")
-                        .withTimeouts(flags.getDuration("dial-timeout"), Duration.ZERO)
-                        .withKeepAlive(
-                                flags.getDuration("keepalive-time"),
-                                flags.getDuration("keepalive-timeout"))
-                        .withMaxMessageBytes(
-                                limitOrDefault(
-                                        flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
-                                limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
-                        .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
-                        .withThreadFactory(THREADS);
+        ClientConfig config = baseConfig(flags);
         try {
             if (!token.isEmpty()) config = config.withAuthToken(token);
         } catch (IllegalArgumentException e) {
@@ -206,15 +211,23 @@ private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("
             String endpoint,
             TlsOptions tlsOptions,
             Optional<ClientConfig.Credentials> credentials) {
-        ClientConfig baseConfig =
-                ClientConfig.of("127.0.0.1:2379")
-                        .withTimeouts(config.connectTimeout(), Duration.ZERO)
-                        .withKeepAlive(config.keepAliveInterval(), config.keepAliveTimeout())
-                        .withMaxMessageBytes(config.maxSendBytes(), config.maxReceiveBytes())
-                        .withRetries(config.retries(), config.retryBackoff())
+return withConnectionOptions(baseConfig(flags), List.of(endpoint), tlsOptions, credentials);
+}
+
+/** Returns the limits and timeouts, with a placeholder for the endpoints. */
+private static ClientConfig baseConfig(FlagValues flags) {
+return ClientConfig.of("127.0.0.1:2379")
+                        .withTimeouts(flags.getDuration("dial-timeout"), Duration.ZERO)
+                        .withKeepAlive(
+                                flags.getDuration("keepalive-time"),
+                                flags.getDuration("keepalive-timeout"))
+                        .withMaxMessageBytes(
+                                limitOrDefault(
+                                        flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
+                                limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
+                        .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
                         .withThreadFactory(THREADS);
-        return withConnectionOptions(baseConfig, List.of(endpoint), tlsOptions, credentials);
-    }
+}
 
     private static ClientConfig withConnectionOptions(
             ClientConfig config,

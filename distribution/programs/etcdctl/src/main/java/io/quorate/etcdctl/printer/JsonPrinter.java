@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.printer;
 
+import java.util.function.BiConsumer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
@@ -54,14 +55,7 @@ final class JsonPrinter extends Printer {
         printObject(json -> {
             json.name("Header");
             EtcdctlJson.write(response.getHeader(), json);
-            json.name("Events");
-            if (response.getEventsCount() == 0) {
-                json.nullValue();
-            } else {
-                json.beginArray();
-                for (Event event : response.getEventsList()) EtcdctlJson.write(event, json);
-                json.endArray();
-            }
+writeSlice(response.getEventsList(), json.name("Events"), e -> EtcdctlJson.write(e, json));
             json.name("CompactRevision").value(response.getCompactRevision());
             json.name("Canceled").value(response.getCanceled());
             json.name("Created").value(response.getCreated());
@@ -97,14 +91,7 @@ final class JsonPrinter extends Printer {
             json.name("id").value(response.getID());
             json.name("ttl").value(response.getTTL());
             json.name("granted-ttl").value(response.getGrantedTTL());
-            json.name("keys");
-            if (response.getKeysCount() == 0) {
-                json.nullValue();
-            } else {
-                json.beginArray();
-                for (ByteString key : response.getKeysList()) json.value(key.toByteArray());
-                json.endArray();
-            }
+writeSlice(response.getKeysList(), json.name("keys"), key -> json.value(key.toByteArray()));
         });
     }
 
@@ -196,59 +183,39 @@ final class JsonPrinter extends Printer {
 
     // ---- endpoints
 
-    private <T> void printArray(List<T> elements, Consumer<T> elementWriter, JsonWriter json) {
-        // Go encodes a nil slice as null.
-        if (elements.isEmpty()) {
-            json.nullValue();
-        } else {
-            json.beginArray();
-            elements.forEach(elementWriter);
-            json.endArray();
-        }
-        terminal.println(Latin1Strings.encodeUtf8(json.toString()));
-    }
+private <T> void printObjects(List<T> elements, BiConsumer<T, JsonWriter> fields) {
+ JsonWriter json = JsonWriter.goCompatible();
+ writeSlice(elements, json, element -> { fields.accept(element, json.beginObject()); json.endObject(); });
+ terminal.println(Latin1Strings.encodeUtf8(json.toString()));
+}
 
-    @Override
-    public void health(List<EndpointResults.Health> endpoints) {
-        JsonWriter json = JsonWriter.goCompatible();
-        printArray(
-                endpoints,
-                health -> {
-                    json.beginObject();
-                    json.name("endpoint").value(Latin1Strings.decodeUtf8(health.endpoint()));
-                    json.name("health").value(health.healthy());
-                    json.name("took").value(Latin1Strings.decodeUtf8(health.took()));
-                    if (!health.error().isEmpty()) {
-                        json.name("error").value(Latin1Strings.decodeUtf8(health.error()));
-                    }
-                    json.endObject();
-                },
-                json);
-    }
+/** Writes an array, or null if it is empty, as Go encodes a nil slice. */
+private static <T> void writeSlice(List<T> elements, JsonWriter json, Consumer<T> writer) {
+ if (elements.isEmpty()) { json.nullValue(); } else { json.beginArray(); elements.forEach(writer); json.endArray(); }
+}
 
-    @Override
-    public void status(List<EndpointResults.Status> endpoints) {
-        JsonWriter json = JsonWriter.goCompatible();
-        printArray(
-                endpoints,
-                status -> writeEndpointResult(json, status.endpoint(), "Status", status.response()),
-                json);
-    }
+@Override
+public void health(List<EndpointResults.Health> endpoints) {
+ printObjects(endpoints, (health, json) -> {
+  json.name("endpoint").value(Latin1Strings.decodeUtf8(health.endpoint()));
+  json.name("health").value(health.healthy());
+  json.name("took").value(Latin1Strings.decodeUtf8(health.took()));
+  if (!health.error().isEmpty()) { json.name("error").value(Latin1Strings.decodeUtf8(health.error())); }
+ });
+}
 
-    @Override
-    public void hashKv(List<EndpointResults.HashKv> endpoints) {
-        JsonWriter json = JsonWriter.goCompatible();
-        printArray(
-                endpoints,
-                hash -> writeEndpointResult(json, hash.endpoint(), "HashKV", hash.response()),
-                json);
-    }
+@Override
+public void status(List<EndpointResults.Status> endpoints) {
+ printObjects(endpoints, (status, json) -> writeResult(json, status.endpoint(), "Status", status.response()));
+}
 
-    private static void writeEndpointResult(
-            JsonWriter json, String endpoint, String name, Message response) {
-        json.beginObject();
-        json.name("Endpoint").value(Latin1Strings.decodeUtf8(endpoint));
-        EtcdctlJson.write(response, json.name(name));
-        json.endObject();
-    }
+@Override
+public void hashKv(List<EndpointResults.HashKv> endpoints) {
+ printObjects(endpoints, (hash, json) -> writeResult(json, hash.endpoint(), "HashKV", hash.response()));
+}
+
+private static void writeResult(JsonWriter json, String endpoint, String name, Message response) {
+ json.name("Endpoint").value(Latin1Strings.decodeUtf8(endpoint));
+ EtcdctlJson.write(response, json.name(name));
+}
 }

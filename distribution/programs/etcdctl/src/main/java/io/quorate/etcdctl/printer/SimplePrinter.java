@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.printer;
 
+import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
@@ -330,7 +331,7 @@ final class SimplePrinter extends Printer {
                 end.equals(KeyRanges.ZERO)
                         ? "[" + key + ", <open ended>"
                         : "[" + key + ", " + KeyRanges.toLatin1(end) + ")";
-        boolean isPrefix = !key.isEmpty() && KeyRanges.prefixEnd(permission.getKey()).equals(end);
+        boolean isPrefix = !key.isEmpty() && Keys.prefixEnd(permission.getKey()).equals(end);
         return isPrefix ? range + " (prefix " + key + ")" : range;
     }
 

@@ -6,7 +6,7 @@ import io.quorate.api.common.Latin1Strings;
 
 import java.nio.charset.StandardCharsets;
 
-/** Converts keys and computes range ends. */
+/** Converts keys between bytes and byte strings. */
 public final class KeyRanges {
     /**
      * A single zero byte. As a range end it means "no upper bound"; as a key it is the smallest
@@ -26,16 +26,4 @@ public final class KeyRanges {
         return key.toString(StandardCharsets.ISO_8859_1);
     }
 
-    /** Returns the first key after all keys with this prefix, or {@link #ZERO} if there is none. */
-    public static ByteString prefixEnd(ByteString prefix) {
-        for (int i = prefix.size() - 1; i >= 0; i--) {
-            int lastByte = prefix.byteAt(i) & 0xff;
-            if (lastByte < 0xff) {
-                byte[] end = prefix.substring(0, i + 1).toByteArray();
-                end[i] = (byte) (lastByte + 1);
-                return ByteString.copyFrom(end);
-            }
-        }
-        return ZERO;
-    }
 }

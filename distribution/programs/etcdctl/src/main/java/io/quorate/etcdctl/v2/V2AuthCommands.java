@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.v2;
 
+import static io.quorate.api.common.Latin1Strings.decodeUtf8;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.Latin1Strings;
@@ -95,12 +96,7 @@ final class V2AuthCommands {
                 colonIndex < 0
                         ? context.readPassword("New password: ")
                         : userAndPassword.substring(colonIndex + 1);
-        putEntity(
-                context,
-                client,
-                "user",
-                user,
-                json -> json.name("password").value(decodeUtf8(password)));
+        putPassword(context, client, user, password);
         invocation.terminal().println("User " + user + " created");
     }
 
@@ -108,17 +104,16 @@ final class V2AuthCommands {
         String user = nameArgument(invocation, "user");
         V2Context context = new V2Context(invocation);
         V2Client client = context.connect();
-        String password = context.readPassword("New password: ");
-        putEntity(
-                context,
-                client,
-                "user",
-                user,
-                json -> json.name("password").value(decodeUtf8(password)));
+        putPassword(context, client, user, context.readPassword("New password: "));
         invocation.terminal().println("Password updated");
     }
 
-    private static void getUser(Invocation invocation) {
+    private static void putPassword(V2Context context, V2Client client, String user, String password) {
+String text = decodeUtf8(password);
+putEntity(context, client, "user", user, json -> json.name("password").value(text));
+}
+
+private static void getUser(Invocation invocation) {
         String name = nameArgument(invocation, "user");
         V2Response response = getEntity(new V2Context(invocation), "user", name);
         List<String> roles = parseResponse(response, json -> readNames(json, "roles", "role"));
@@ -205,26 +200,10 @@ final class V2AuthCommands {
     /** Returns the paths that a role may read or write, formatted as output lines. */
     private static List<String> readPaths(JsonReader json, String access) {
         List<String> paths = new ArrayList<>();
-        readField(
-                json,
-                "permissions",
-                () ->
-                        readField(
-                                json,
-                                "kv",
-                                () ->
-                                        readField(
-                                                json,
-                                                access,
-                                                () ->
-                                                        V2Client.readStrings(json)
-                                                                .forEach(path ->
-                                                                        paths.add(
-                                                                                "\t"
-                                                                                        + Latin1Strings
-                                                                                                .encodeUtf8(
-                                                                                                        path))))));
-        return paths;
+Runnable readList = () -> paths.addAll(V2Client.readStrings(json));
+Runnable readKv = () -> readField(json, access, readList);
+readField(json, "permissions", () -> readField(json, "kv", readKv));
+        return paths.stream().map(path -> "\t" + Latin1Strings.encodeUtf8(path)).toList();
     }
 
     private static void changePermissions(Invocation invocation, String action) {
@@ -395,10 +374,6 @@ final class V2AuthCommands {
         json.beginArray();
         values.forEach(value -> json.value(decodeUtf8(value)));
         json.endArray();
-    }
-
-    private static String decodeUtf8(String bytes) {
-        return Latin1Strings.decodeUtf8(bytes);
     }
 
     private static ExitException error(String message) {

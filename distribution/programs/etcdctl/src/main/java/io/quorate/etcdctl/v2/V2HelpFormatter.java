@@ -21,7 +21,7 @@ record V2HelpFormatter(Command root, String version) {
     /** Returns the help of the root command. */
     String rootHelp(List<Flag> flags) {
         StringBuilder out = new StringBuilder();
-        appendSection(out, "NAME", root.name() + " - " + root.summary());
+        appendSection(out, "NAME", root.name() + " - " + root.help().summary());
         appendSection(
                 out,
                 "USAGE",
@@ -44,7 +44,7 @@ record V2HelpFormatter(Command root, String version) {
      */
     String commandHelp(Command command, String path) {
         StringBuilder out = new StringBuilder();
-        appendSection(out, "NAME", path + " - " + command.summary());
+        appendSection(out, "NAME", path + " - " + command.help().summary());
         String options = command.flags().isEmpty() ? "" : " [command options]";
         boolean hasSubcommands = !command.children().isEmpty();
         appendSection(
@@ -52,9 +52,9 @@ record V2HelpFormatter(Command root, String version) {
                 "USAGE",
                 hasSubcommands
                         ? path + " command [command options] [arguments...]"
-                        : (path + options + command.use().substring(command.name().length())));
-        if (!command.description().isEmpty()) {
-            appendSection(out, "DESCRIPTION", command.description());
+                        : (path + options + command.help().use().substring(command.name().length())));
+        if (!command.help().description().isEmpty()) {
+            appendSection(out, "DESCRIPTION", command.help().description());
         }
         if (hasSubcommands) appendSection(out, "COMMANDS", formatColumns(commandEntries(command)));
         if (!command.flags().isEmpty()) {
@@ -75,7 +75,7 @@ record V2HelpFormatter(Command root, String version) {
 
     private static List<HelpEntry> commandEntries(Command parent) {
         return parent.children().stream()
-                .map(command -> new HelpEntry(command.name(), command.summary()))
+                .map(command -> new HelpEntry(command.name(), command.help().summary()))
                 .toList();
     }
 

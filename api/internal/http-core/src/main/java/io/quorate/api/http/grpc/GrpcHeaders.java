@@ -74,14 +74,6 @@ public final class GrpcHeaders {
     }
 
     /**
-     * Returns the encoded response headers without metadata or compression. The array is shared and
-     * must not be modified.
-     */
-    public static byte[] defaultResponseHeaders() {
-        return RESPONSE_HEADERS;
-    }
-
-    /**
      * Encodes response headers.
      *
      * @param encoding the message encoding, or {@code identity}

@@ -1,5 +1,7 @@
 package io.quorate.etcdctl.command.auth;
 
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
@@ -32,12 +34,10 @@ public final class AuthCommands {
     }
 
     private static void requireNoArguments(Invocation invocation) {
-        if (!invocation.arguments().isEmpty()) {
-            throw ExitException.badArguments(
+        invocation.requireArguments(0, 
                     "auth "
                             + invocation.command().name()
                             + " command does not accept any arguments");
-        }
     }
 
     /**
@@ -72,21 +72,25 @@ public final class AuthCommands {
 
     private static void disable(Invocation invocation) {
         requireNoArguments(invocation);
-        try (EtcdctlClient client = CommandContext.create(invocation).connect()) {
-            client.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
-        }
+        var request = AuthDisableRequest.getDefaultInstance();
+
+            CommandContext.create(invocation).write(AuthGrpc.getAuthDisableMethod(), request);
         invocation.terminal().println("Authentication Disabled");
     }
 
     private static void status(Invocation invocation) {
         requireNoArguments(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
+        var request = AuthStatusRequest.getDefaultInstance();
+
             context.printer()
                     .authStatus(
-                            client.read(
-                                    AuthGrpc.getAuthStatusMethod(),
-                                    AuthStatusRequest.getDefaultInstance()));
-        }
+                            context.read(AuthGrpc.getAuthStatusMethod(), request));
     }
+
+/** Changes a user or a role, without a timeout, and prints the result. */
+static <ReqT> void change(Invocation invocation, MethodDescriptor<ReqT, ? extends Message> method, ReqT request, String message) {
+ CommandContext context = CommandContext.create(invocation);
+ try (EtcdctlClient client = context.connectWithoutTimeout()) { context.printer().authChange(message, client.write(method, request)); }
+}
 }

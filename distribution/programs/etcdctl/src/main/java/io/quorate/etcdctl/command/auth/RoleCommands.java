@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.auth;
 
+import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.Latin1Strings;
@@ -60,72 +61,51 @@ public final class RoleCommands {
     }
 
     private static String requireRoleArgument(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments(
+        return invocation.requireArgument( 
                     "role "
                             + invocation.command().name()
                             + " command requires role name as its argument");
-        }
-        return invocation.arguments().getFirst();
     }
 
     private static void add(Invocation invocation) {
         String role = requireRoleArgument(invocation);
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + role + " created",
-                            client.write(
-                                    AuthGrpc.getRoleAddMethod(),
-                                    AuthRoleAddRequest.newBuilder()
+        var request = AuthRoleAddRequest.newBuilder()
                                             .setName(Latin1Strings.decodeUtf8(role))
-                                            .build()));
-        }
+                                            .build();
+AuthCommands.change(invocation, AuthGrpc.getRoleAddMethod(), request, 
+                            "Role " + role + " created");
     }
 
     private static void delete(Invocation invocation) {
         String role = requireRoleArgument(invocation);
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + role + " deleted",
-                            client.write(
-                                    AuthGrpc.getRoleDeleteMethod(),
-                                    AuthRoleDeleteRequest.newBuilder()
+        var request = AuthRoleDeleteRequest.newBuilder()
                                             .setRole(Latin1Strings.decodeUtf8(role))
-                                            .build()));
-        }
+                                            .build();
+AuthCommands.change(invocation, AuthGrpc.getRoleDeleteMethod(), request, 
+                            "Role " + role + " deleted");
     }
 
     private static void get(Invocation invocation) {
         String role = requireRoleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+        var request = AuthRoleGetRequest.newBuilder()
+                                            .setRole(Latin1Strings.decodeUtf8(role))
+                                            .build();
+
             context.printer()
                     .roleGet(
                             role,
-                            client.read(
-                                    AuthGrpc.getRoleGetMethod(),
-                                    AuthRoleGetRequest.newBuilder()
-                                            .setRole(Latin1Strings.decodeUtf8(role))
-                                            .build()));
-        }
+                            context.readWithoutTimeout(AuthGrpc.getRoleGetMethod(), request));
     }
 
     private static void list(Invocation invocation) {
-        if (!invocation.arguments().isEmpty()) {
-            throw ExitException.badArguments("role list command requires no arguments");
-        }
+        invocation.requireArguments(0, "role list command requires no arguments");
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+        var request = AuthRoleListRequest.getDefaultInstance();
+
             context.printer()
                     .roleList(
-                            client.read(
-                                    AuthGrpc.getRoleListMethod(),
-                                    AuthRoleListRequest.getDefaultInstance()));
-        }
+                            context.readWithoutTimeout(AuthGrpc.getRoleListMethod(), request));
     }
 
     // ---- permissions
@@ -159,13 +139,8 @@ public final class RoleCommands {
                                         .setKey(range.key())
                                         .setRangeEnd(range.end()))
                         .build();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + args.getFirst() + " updated",
-                            client.write(AuthGrpc.getRoleGrantPermissionMethod(), request));
-        }
+        AuthCommands.change(invocation, AuthGrpc.getRoleGrantPermissionMethod(), request, 
+                            "Role " + args.getFirst() + " updated");
     }
 
     private static void revokePermission(Invocation invocation) {
@@ -182,13 +157,8 @@ public final class RoleCommands {
                         .setKey(range.key())
                         .setRangeEnd(range.end())
                         .build();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            revokedMessage(args.get(0), args.get(1), range.end()),
-                            client.write(AuthGrpc.getRoleRevokePermissionMethod(), request));
-        }
+        AuthCommands.change(invocation, AuthGrpc.getRoleRevokePermissionMethod(), request, 
+                            revokedMessage(args.get(0), args.get(1), range.end()));
     }
 
     private static String revokedMessage(String role, String key, ByteString end) {
@@ -219,7 +189,7 @@ public final class RoleCommands {
             return new KeyRange(key, KeyRanges.fromLatin1(args.get(1)));
         }
         if (prefix && fromKey) throw mutuallyExclusiveFlagsError();
-        if (prefix) return new KeyRange(key, KeyRanges.prefixEnd(key));
+        if (prefix) return new KeyRange(key, Keys.prefixEnd(key));
         return new KeyRange(key, fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.auth;
 
+import static io.quorate.api.common.Latin1Strings.decodeUtf8;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleGetRequest;
@@ -71,25 +72,12 @@ public final class UserCommands {
         return Flag.of("interactive", FlagType.BOOL, "true", usage);
     }
 
-    private static List<String> requireArguments(
-            Invocation invocation, int count, String errorMessage) {
-        if (invocation.arguments().size() != count) throw ExitException.badArguments(errorMessage);
-        return invocation.arguments();
-    }
-
-    private static String decodeUtf8(String bytes) {
-        return Latin1Strings.decodeUtf8(bytes);
-    }
-
     // ---- passwords
 
     private static void add(Invocation invocation) {
         String userArgument =
-                requireArguments(
-                                invocation,
-                                1,
-                                "user add command requires user name as its argument")
-                        .getFirst();
+                invocation.requireArgument(
+                                "user add command requires user name as its argument");
         AuthUserAddRequest.Builder request = AuthUserAddRequest.newBuilder();
         String passwordFromFlag = invocation.flags().getString("new-user-password");
         boolean noPassword = invocation.flags().getBoolean("no-password");
@@ -106,13 +94,8 @@ public final class UserCommands {
         }
         request.setName(decodeUtf8(user))
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword));
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "User " + user + " created",
-                            client.write(AuthGrpc.getUserAddMethod(), request.build()));
-        }
+        AuthCommands.change(invocation, AuthGrpc.getUserAddMethod(), request.build(), 
+                            "User " + user + " created");
     }
 
     private static String readPassword(Invocation invocation, String user) {
@@ -128,54 +111,34 @@ public final class UserCommands {
 
     private static void changePassword(Invocation invocation) {
         String user =
-                requireArguments(
-                                invocation,
-                                1,
-                                "user passwd command requires user name as its argument")
-                        .getFirst();
+                invocation.requireArgument(
+                                "user passwd command requires user name as its argument");
         AuthUserChangePasswordRequest request =
                 AuthUserChangePasswordRequest.newBuilder()
                         .setName(decodeUtf8(user))
                         .setPassword(decodeUtf8(readPassword(invocation, user)))
                         .build();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Password updated",
-                            client.write(AuthGrpc.getUserChangePasswordMethod(), request));
-        }
+        AuthCommands.change(invocation, AuthGrpc.getUserChangePasswordMethod(), request, 
+                            "Password updated");
     }
 
     // ---- delete, get, list, roles
 
     private static void delete(Invocation invocation) {
         String user =
-                requireArguments(
-                                invocation,
-                                1,
-                                "user delete command requires user name as its argument")
-                        .getFirst();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "User " + user + " deleted",
-                            client.write(
-                                    AuthGrpc.getUserDeleteMethod(),
-                                    AuthUserDeleteRequest.newBuilder()
+                invocation.requireArgument(
+                                "user delete command requires user name as its argument");
+        var request = AuthUserDeleteRequest.newBuilder()
                                             .setName(decodeUtf8(user))
-                                            .build()));
-        }
+                                            .build();
+AuthCommands.change(invocation, AuthGrpc.getUserDeleteMethod(), request, 
+                            "User " + user + " deleted");
     }
 
     private static void get(Invocation invocation) {
         String user =
-                requireArguments(
-                                invocation,
-                                1,
-                                "user get command requires user name as its argument")
-                        .getFirst();
+                invocation.requireArgument(
+                                "user get command requires user name as its argument");
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             AuthUserGetResponse response =
@@ -207,21 +170,18 @@ public final class UserCommands {
     }
 
     private static void list(Invocation invocation) {
-        requireArguments(invocation, 0, "user list command requires no arguments");
+        invocation.requireArguments( 0, "user list command requires no arguments");
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+        var request = AuthUserListRequest.getDefaultInstance();
+
             context.printer()
                     .userList(
-                            client.read(
-                                    AuthGrpc.getUserListMethod(),
-                                    AuthUserListRequest.getDefaultInstance()));
-        }
+                            context.readWithoutTimeout(AuthGrpc.getUserListMethod(), request));
     }
 
     private static void grantRole(Invocation invocation) {
         List<String> args =
-                requireArguments(
-                        invocation,
+                invocation.requireArguments(
                         2,
                         "user grant command requires user name and role name as its argument");
         AuthUserGrantRoleRequest request =
@@ -229,19 +189,13 @@ public final class UserCommands {
                         .setUser(decodeUtf8(args.get(0)))
                         .setRole(decodeUtf8(args.get(1)))
                         .build();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + args.get(1) + " is granted to user " + args.get(0),
-                            client.write(AuthGrpc.getUserGrantRoleMethod(), request));
-        }
+        AuthCommands.change(invocation, AuthGrpc.getUserGrantRoleMethod(), request, 
+                            "Role " + args.get(1) + " is granted to user " + args.get(0));
     }
 
     private static void revokeRole(Invocation invocation) {
         List<String> args =
-                requireArguments(
-                        invocation,
+                invocation.requireArguments(
                         2,
                         "user revoke-role requires user name and role name as its argument");
         AuthUserRevokeRoleRequest request =
@@ -249,12 +203,7 @@ public final class UserCommands {
                         .setName(decodeUtf8(args.get(0)))
                         .setRole(decodeUtf8(args.get(1)))
                         .build();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + args.get(1) + " is revoked from user " + args.get(0),
-                            client.write(AuthGrpc.getUserRevokeRoleMethod(), request));
-        }
+        AuthCommands.change(invocation, AuthGrpc.getUserRevokeRoleMethod(), request, 
+                            "Role " + args.get(1) + " is revoked from user " + args.get(0));
     }
 }

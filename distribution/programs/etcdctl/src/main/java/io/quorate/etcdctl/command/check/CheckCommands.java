@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.check;
 
+import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
@@ -183,7 +184,7 @@ public final class CheckCommands {
         RangeRequest request =
                 RangeRequest.newBuilder()
                         .setKey(key)
-                        .setRangeEnd(KeyRanges.prefixEnd(key))
+                        .setRangeEnd(Keys.prefixEnd(key))
                         .setLimit(1)
                         .build();
         if (client.read(KVGrpc.getRangeMethod(), request).getKvsCount() > 0) {
@@ -218,7 +219,7 @@ public final class CheckCommands {
                 KVGrpc.getDeleteRangeMethod(),
                 DeleteRangeRequest.newBuilder()
                         .setKey(key)
-                        .setRangeEnd(KeyRanges.prefixEnd(key))
+                        .setRangeEnd(Keys.prefixEnd(key))
                         .build());
     }
 

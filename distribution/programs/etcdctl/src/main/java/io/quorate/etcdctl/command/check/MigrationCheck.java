@@ -86,12 +86,10 @@ final class MigrationCheck {
     }
 
     private List<Member> listMembers() {
-        try (EtcdctlClient client = context.connect()) {
-            return client.read(
-                            ClusterGrpc.getMemberListMethod(),
-                            MemberListRequest.getDefaultInstance())
+        var request = MemberListRequest.getDefaultInstance();
+
+            return context.read(ClusterGrpc.getMemberListMethod(), request)
                     .getMembersList();
-        }
     }
 
     private Optional<MemberStatus> fetchStatus(Member member) {

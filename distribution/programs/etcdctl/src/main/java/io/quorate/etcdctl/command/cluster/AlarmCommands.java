@@ -32,10 +32,8 @@ public final class AlarmCommands {
     }
 
     private static void requireNoArguments(Invocation invocation) {
-        if (!invocation.arguments().isEmpty()) {
-            throw ExitException.badArguments(
+        invocation.requireArguments(0, 
                     "alarm " + invocation.command().name() + " command accepts no arguments");
-        }
     }
 
     static AlarmResponse listAlarms(EtcdctlClient client) {

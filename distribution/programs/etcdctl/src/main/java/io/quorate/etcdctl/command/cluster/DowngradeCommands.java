@@ -62,11 +62,9 @@ public final class DowngradeCommands {
                         .setAction(action)
                         .setVersion(Latin1Strings.decodeUtf8(version))
                         .build();
-        try (EtcdctlClient client = context.connect()) {
-            context.printer()
+        context.printer()
                     .downgrade(
                             invocation.command().name(),
-                            client.write(MaintenanceGrpc.getDowngradeMethod(), request));
-        }
+                            context.write(MaintenanceGrpc.getDowngradeMethod(), request));
     }
 }

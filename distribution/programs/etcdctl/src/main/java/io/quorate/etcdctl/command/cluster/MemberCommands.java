@@ -94,10 +94,7 @@ public final class MemberCommands {
                         .addAllPeerURLs(urls.stream().map(Latin1Strings::decodeUtf8).toList())
                         .setIsLearner(invocation.flags().getBoolean("learner"))
                         .build();
-        MemberAddResponse response;
-        try (EtcdctlClient client = context.connect()) {
-            response = client.write(ClusterGrpc.getMemberAddMethod(), request);
-        }
+        MemberAddResponse response = context.write(ClusterGrpc.getMemberAddMethod(), request);
         context.printer().memberAdd(response);
         if (context.printer().isSimple()) {
             printNewMemberEnvironment(
@@ -145,9 +142,7 @@ public final class MemberCommands {
     // ---- remove, update, list, promote
 
     private static long parseMemberId(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments("member ID is not provided");
-        }
+        invocation.requireArguments(1, "member ID is not provided");
         try {
             return GoFormat.parseUint(invocation.arguments().getFirst(), 16);
         } catch (InvalidValueException e) {
@@ -159,11 +154,9 @@ public final class MemberCommands {
     private static void remove(Invocation invocation) {
         long id = parseMemberId(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
-            MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
+        MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
             context.printer()
-                    .memberRemove(id, client.write(ClusterGrpc.getMemberRemoveMethod(), request));
-        }
+                    .memberRemove(id, context.write(ClusterGrpc.getMemberRemoveMethod(), request));
     }
 
     private static void update(Invocation invocation) {
@@ -176,10 +169,8 @@ public final class MemberCommands {
                         .setID(id)
                         .addAllPeerURLs(urls.stream().map(Latin1Strings::decodeUtf8).toList())
                         .build();
-        try (EtcdctlClient client = context.connect()) {
-            context.printer()
-                    .memberUpdate(id, client.write(ClusterGrpc.getMemberUpdateMethod(), request));
-        }
+        context.printer()
+                    .memberUpdate(id, context.write(ClusterGrpc.getMemberUpdateMethod(), request));
     }
 
     private static void list(Invocation invocation) {
@@ -188,18 +179,14 @@ public final class MemberCommands {
                         .setLinearizable(!KvRequests.isSerializable(invocation.flags()))
                         .build();
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
-            context.printer().memberList(client.read(ClusterGrpc.getMemberListMethod(), request));
-        }
+        context.printer().memberList(context.read(ClusterGrpc.getMemberListMethod(), request));
     }
 
     private static void promote(Invocation invocation) {
         long id = parseMemberId(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
-            MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
+        MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
             context.printer()
-                    .memberPromote(id, client.write(ClusterGrpc.getMemberPromoteMethod(), request));
-        }
+                    .memberPromote(id, context.write(ClusterGrpc.getMemberPromoteMethod(), request));
     }
 }

@@ -23,9 +23,7 @@ public final class MoveLeaderCommand {
     }
 
     private static void run(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments("move-leader command needs 1 argument");
-        }
+        invocation.requireArguments(1, "move-leader command needs 1 argument");
         long targetId;
         try {
             targetId = GoFormat.parseUint(invocation.arguments().getFirst(), 16);

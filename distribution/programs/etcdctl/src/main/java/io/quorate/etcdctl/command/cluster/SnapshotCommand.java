@@ -99,10 +99,7 @@ public final class SnapshotCommand {
     }
 
     private static void run(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments("snapshot save expects one argument <filename>");
-        }
-        String name = invocation.arguments().getFirst();
+        String name = invocation.requireArgument( "snapshot save expects one argument <filename>");
         CommandContext context = CommandContext.create(invocation);
         if (context.endpoints().size() != 1) {
             throw snapshotError(

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.concurrency;
 
+import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.Watch;
@@ -116,7 +117,7 @@ public final class ElectCommand {
             RangeRequest oldestKeyRequest =
                     RangeRequest.newBuilder()
                             .setKey(prefix)
-                            .setRangeEnd(KeyRanges.prefixEnd(prefix))
+                            .setRangeEnd(Keys.prefixEnd(prefix))
                             .setSortTarget(RangeRequest.SortTarget.CREATE)
                             .setSortOrder(RangeRequest.SortOrder.ASCEND)
                             .setLimit(1)

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.concurrency;
 
+import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.LeaseKeepAlive;
@@ -126,7 +127,7 @@ final class LockContender {
     private RangeRequest.Builder firstByCreateRevision(RangeRequest.SortOrder order) {
         return RangeRequest.newBuilder()
                 .setKey(prefix)
-                .setRangeEnd(KeyRanges.prefixEnd(prefix))
+                .setRangeEnd(Keys.prefixEnd(prefix))
                 .setSortTarget(RangeRequest.SortTarget.CREATE)
                 .setSortOrder(order)
                 .setLimit(1);

@@ -119,9 +119,7 @@ public final class KvCommands {
                 KvRequests.buildPutRequest(
                         invocation.arguments(), invocation.flags(), invocation.terminal());
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
-            context.printer().put(client.write(KVGrpc.getPutMethod(), request));
-        }
+        context.printer().put(context.write(KVGrpc.getPutMethod(), request));
     }
 
     private static void delete(Invocation invocation) {
@@ -129,15 +127,11 @@ public final class KvCommands {
                 KvRequests.buildDeleteRequest(
                         invocation.arguments(), invocation.flags(), invocation.terminal());
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
-            context.printer().delete(client.write(KVGrpc.getDeleteRangeMethod(), request));
-        }
+        context.printer().delete(context.write(KVGrpc.getDeleteRangeMethod(), request));
     }
 
     private static void compact(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments("compaction command needs 1 argument");
-        }
+        invocation.requireArguments(1, "compaction command needs 1 argument");
         long revision;
         try {
             revision = GoFormat.parseInt(invocation.arguments().getFirst(), 10);
@@ -149,9 +143,7 @@ public final class KvCommands {
                         .setRevision(revision)
                         .setPhysical(invocation.flags().getBoolean("physical"))
                         .build();
-        try (EtcdctlClient client = CommandContext.create(invocation).connect()) {
-            client.write(KVGrpc.getCompactMethod(), request);
-        }
+        CommandContext.create(invocation).write(KVGrpc.getCompactMethod(), request);
         invocation.terminal().println("compacted revision " + revision);
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.kv;
 
+import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.GoFormat;
@@ -110,7 +111,7 @@ public final class KvRequests {
             request.setRangeEnd(KeyRanges.fromLatin1(arguments.get(1)));
         } else if (prefix || fromKey) {
             request.setRangeEnd(
-                    prefix && !key.isEmpty() ? KeyRanges.prefixEnd(key) : KeyRanges.ZERO);
+                    prefix && !key.isEmpty() ? Keys.prefixEnd(key) : KeyRanges.ZERO);
         }
         boolean allKeys = key.isEmpty() && (prefix || fromKey);
         request.setKey(allKeys ? KeyRanges.ZERO : key).setLimit(flags.getLong("limit"));
@@ -233,7 +234,7 @@ public final class KvRequests {
             if (!flags.getBoolean("range")) warnAboutRangeDelete(arguments, terminal);
         } else if (prefix || fromKey) {
             request.setRangeEnd(
-                    prefix && !key.isEmpty() ? KeyRanges.prefixEnd(key) : KeyRanges.ZERO);
+                    prefix && !key.isEmpty() ? Keys.prefixEnd(key) : KeyRanges.ZERO);
         }
         boolean allKeys = key.isEmpty() && (prefix || fromKey);
         return request.setKey(allKeys ? KeyRanges.ZERO : key)

@@ -47,11 +47,6 @@ public final class LeaseCommands {
                                         + " cobrautl.Exits immediately")));
     }
 
-    private static String singleArgument(Invocation invocation, String errorMessage) {
-        if (invocation.arguments().size() != 1) throw ExitException.badArguments(errorMessage);
-        return invocation.arguments().getFirst();
-    }
-
     private static long parseId(String text) {
         try {
             return GoFormat.parseInt(text, 16);
@@ -62,7 +57,7 @@ public final class LeaseCommands {
     }
 
     private static void grant(Invocation invocation) {
-        String text = singleArgument(invocation, "lease grant command needs TTL argument");
+        String text = invocation.requireArgument( "lease grant command needs TTL argument");
         long ttl;
         try {
             ttl = GoFormat.parseInt(text, 10);
@@ -70,9 +65,9 @@ public final class LeaseCommands {
             throw ExitException.badArguments("bad TTL (" + e.getMessage() + ")");
         }
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
+        try {
             LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
-            context.printer().grant(client.write(LeaseGrpc.getLeaseGrantMethod(), request));
+            context.printer().grant(context.write(LeaseGrpc.getLeaseGrantMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(
                     ExitException.ERROR, "failed to grant lease (" + e.getMessage() + ")");
@@ -80,11 +75,11 @@ public final class LeaseCommands {
     }
 
     private static void revoke(Invocation invocation) {
-        long id = parseId(singleArgument(invocation, "lease revoke command needs 1 argument"));
+        long id = parseId(invocation.requireArgument( "lease revoke command needs 1 argument"));
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connect()) {
+        try {
             LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
-            context.printer().revoke(id, client.write(LeaseGrpc.getLeaseRevokeMethod(), request));
+            context.printer().revoke(id, context.write(LeaseGrpc.getLeaseRevokeMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(
                     ExitException.ERROR, "failed to revoke lease (" + e.getMessage() + ")");
@@ -93,7 +88,7 @@ public final class LeaseCommands {
 
     private static void timeToLive(Invocation invocation) {
         String text =
-                singleArgument(invocation, "lease timetolive command needs lease ID as argument");
+                invocation.requireArgument( "lease timetolive command needs lease ID as argument");
         CommandContext context = CommandContext.create(invocation);
         boolean includeKeys = invocation.flags().getBoolean("keys");
         LeaseTimeToLiveRequest request =
@@ -101,10 +96,10 @@ public final class LeaseCommands {
                         .setID(parseId(text))
                         .setKeys(includeKeys)
                         .build();
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+        try {
             context.printer()
                     .timeToLive(
-                            client.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request),
+                            context.readWithoutTimeout(LeaseGrpc.getLeaseTimeToLiveMethod(), request),
                             includeKeys);
         } catch (RpcException e) {
             throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
@@ -113,12 +108,11 @@ public final class LeaseCommands {
 
     private static void list(Invocation invocation) {
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+        try {var request = LeaseLeasesRequest.getDefaultInstance();
+
             context.printer()
                     .leases(
-                            client.read(
-                                    LeaseGrpc.getLeaseLeasesMethod(),
-                                    LeaseLeasesRequest.getDefaultInstance()));
+                            context.readWithoutTimeout(LeaseGrpc.getLeaseLeasesMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
         }
@@ -127,8 +121,7 @@ public final class LeaseCommands {
     private static void keepAlive(Invocation invocation) {
         long id =
                 parseId(
-                        singleArgument(
-                                invocation, "lease keep-alive command needs lease ID as argument"));
+                        invocation.requireArgument( "lease keep-alive command needs lease ID as argument"));
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             if (invocation.flags().getBoolean("once")) keepAliveOnce(context, client, id);

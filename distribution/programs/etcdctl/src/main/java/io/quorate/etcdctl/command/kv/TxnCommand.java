@@ -1,5 +1,7 @@
 package io.quorate.etcdctl.command.kv;
 
+import io.quorate.cli.Action;
+import java.util.function.BiConsumer;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
@@ -73,9 +75,7 @@ public final class TxnCommand {
     }
 
     private static void run(Invocation invocation) {
-        if (!invocation.arguments().isEmpty()) {
-            throw ExitException.badArguments("txn command does not accept argument");
-        }
+        invocation.requireArguments(0, "txn command does not accept argument");
         CommandContext context = CommandContext.create(invocation);
         TxnRequest request =
                 new TxnCommand(invocation.terminal(), invocation.flags().getBoolean("interactive"))
@@ -135,51 +135,21 @@ public final class TxnCommand {
      * request instead of sending it.
      */
     private Program createRequestParser() {
-        Command put =
-                Command.leaf(
-                        KvCommands.put().use(),
-                        "",
-                        invocation ->
-                                captureRequest(
-                                        RequestOp.newBuilder()
-                                                .setRequestPut(
-                                                        KvRequests.buildPutRequest(
-                                                                invocation.arguments(),
-                                                                invocation.flags(),
-                                                                terminal))),
-                        KvRequests.PUT_FLAGS);
-        Command get =
-                Command.leaf(
-                        KvCommands.get().use(),
-                        "",
-                        invocation ->
-                                captureRequest(
-                                        RequestOp.newBuilder()
-                                                .setRequestRange(
-                                                        KvRequests.buildRangeRequest(
-                                                                invocation.arguments(),
-                                                                invocation.flags()))),
-                        KvRequests.GET_FLAGS);
-        Command delete =
-                Command.leaf(
-                        KvCommands.delete().use(),
-                        "",
-                        invocation ->
-                                captureRequest(
-                                        RequestOp.newBuilder()
-                                                .setRequestDeleteRange(
-                                                        KvRequests.buildDeleteRequest(
-                                                                invocation.arguments(),
-                                                                invocation.flags(),
-                                                                terminal))),
-                        KvRequests.DELETE_FLAGS);
+Command put = capturing(KvCommands.put(), (operation, line) -> operation.setRequestPut(KvRequests.buildPutRequest(line.arguments(), line.flags(), terminal)));
+Command get = capturing(KvCommands.get(), (operation, line) -> operation.setRequestRange(KvRequests.buildRangeRequest(line.arguments(), line.flags())));
+Command delete = capturing(KvCommands.delete(), (operation, line) -> operation.setRequestDeleteRange(KvRequests.buildDeleteRequest(line.arguments(), line.flags(), terminal)));
         return new Program(
                 Command.parent("", "", "", put, get, delete), List.of(), "", terminal, Map.of());
     }
 
-    private void captureRequest(RequestOp.Builder request) {
-        parsedRequest = Optional.of(request.build());
-    }
+private Command capturing(Command command, BiConsumer<RequestOp.Builder, Invocation> parser) {
+ Action action = invocation -> {
+  RequestOp.Builder operation = RequestOp.newBuilder();
+  parser.accept(operation, invocation);
+  parsedRequest = Optional.of(operation.build());
+ };
+ return Command.leaf(command.help().use(), "", action, command.flags().toArray(Flag[]::new));
+}
 
     private RequestOp parseRequest(Program parser, String line) {
         List<String> args = LineSplitter.split(line);

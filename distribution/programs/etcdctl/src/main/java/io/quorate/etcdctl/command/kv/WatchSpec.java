@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.kv;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
@@ -76,7 +77,7 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
             request.setRangeEnd(KeyRanges.fromLatin1(keys.get(1)));
         } else if (prefix) {
             boolean allKeys = request.getKey().isEmpty();
-            request.setRangeEnd(allKeys ? KeyRanges.ZERO : KeyRanges.prefixEnd(request.getKey()));
+            request.setRangeEnd(allKeys ? KeyRanges.ZERO : Keys.prefixEnd(request.getKey()));
             if (allKeys) request.setKey(KeyRanges.ZERO);
         }
         return request.build();

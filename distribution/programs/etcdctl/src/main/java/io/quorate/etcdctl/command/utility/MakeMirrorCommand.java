@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.command.utility;
 
+import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
@@ -110,9 +111,7 @@ public final class MakeMirrorCommand {
     }
 
     private static void run(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments("make-mirror takes one destination argument");
-        }
+        invocation.requireArguments(1, "make-mirror takes one destination argument");
         FlagValues flags = invocation.flags();
         Optional<ClientConfig.Credentials> credentials =
                 CredentialPrompt.resolve(
@@ -194,7 +193,7 @@ public final class MakeMirrorCommand {
     }
 
     private ByteString rangeEnd() {
-        return prefix.isEmpty() ? KeyRanges.ZERO : KeyRanges.prefixEnd(prefix);
+        return prefix.isEmpty() ? KeyRanges.ZERO : Keys.prefixEnd(prefix);
     }
 
     /** Copies all keys as of one revision and returns that revision. */
