@@ -25,7 +25,9 @@ final class HelpFormatter {
     String help(CommandPath path) {
         Command command = path.last();
         String text =
-                (command.help().description().isEmpty() ? command.help().summary() : command.help().description())
+                (command.help().description().isEmpty()
+                                ? command.help().summary()
+                                : command.help().description())
                         .stripTrailing();
         return (text.isEmpty() ? "" : text + "\n\n") + usage(path);
     }

@@ -1,8 +1,8 @@
 package io.quorate.cli;
 
-import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagValues;
+import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
@@ -27,16 +27,18 @@ public record Invocation(
         List<String> commandLine,
         Map<String, String> environment,
         Terminal terminal) {
-/**
- * Returns the positional arguments.
- *
- * @throws ExitException with the message and code 128 unless there are exactly {@code count}
- */
-public List<String> requireArguments(int count, String message) {
- if (arguments().size() != count) throw ExitException.badArguments(message);
- return arguments();
-}
+    /**
+     * Returns the positional arguments.
+     *
+     * @throws ExitException with the message and code 128 unless there are exactly {@code count}
+     */
+    public List<String> requireArguments(int count, String message) {
+        if (arguments().size() != count) throw ExitException.badArguments(message);
+        return arguments();
+    }
 
-/** Returns the only positional argument, or fails as {@link #requireArguments} does. */
-public String requireArgument(String message) { return requireArguments(1, message).getFirst(); }
+    /** Returns the only positional argument, or fails as {@link #requireArguments} does. */
+    public String requireArgument(String message) {
+        return requireArguments(1, message).getFirst();
+    }
 }

@@ -1,40 +1,31 @@
 package io.quorate.etcdctl;
 
 import static java.util.Objects.requireNonNull;
-import io.quorate.api.client.Keys;
-import io.grpc.stub.ServerCalls;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerServiceDefinition;
-import java.io.File;
+
 import io.grpc.Attributes;
 import io.grpc.Deadline;
-import io.grpc.stub.StreamObserver;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import io.quorate.api.client.Keys;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.grpc.server.TrafficListener;
 import io.quorate.api.http.http2.ByteSink;
-import io.quorate.api.proto.AlarmRequest;
 import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.ClusterGrpc;
-import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
 import io.quorate.api.proto.KVGrpc;
-import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.Member;
-import io.quorate.api.proto.MemberListRequest;
 import io.quorate.api.proto.MemberListResponse;
-import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.PutResponse;
-import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
-import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
-import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.api.tls.SelfSignedCertificates;
@@ -45,6 +36,7 @@ import io.quorate.cli.Program;
 import io.quorate.cli.terminal.Terminal;
 
 import java.io.ByteArrayInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -73,13 +65,16 @@ public final class Warmup {
 
     private Warmup() {}
 
-    /** Runs the commands and fails if any of them does. Given a directory, only writes a certificate and its key to it. */
+    /**
+     * Runs the commands and fails if any of them does. Given a directory, only writes a certificate
+     * and its key to it.
+     */
     public static void main(String[] args) throws IOException, GeneralSecurityException {
         if (args.length > 0) {
-SelfSignedCertificates.loadOrGenerate(Path.of(args[0]), List.of("127.0.0.1"), 1);
-return;
-}
-// Exercise the code that Main runs before each command.
+            SelfSignedCertificates.loadOrGenerate(Path.of(args[0]), List.of("127.0.0.1"), 1);
+            return;
+        }
+        // Exercise the code that Main runs before each command.
         Program.rawArguments(args);
         Main.environment();
         try (ServerSocket listener = openListener()) {
@@ -107,8 +102,7 @@ return;
     /** Runs some commands over TLS with a temporary self-signed certificate. */
     private static void runOverTls() throws IOException, GeneralSecurityException {
         Path directory = Files.createTempDirectory("etcdctl-warmup");
-        SelfSignedCertificates.CertificateFiles certificateFiles =
-                createCertificate(directory);
+        SelfSignedCertificates.CertificateFiles certificateFiles = createCertificate(directory);
         TlsContexts contexts =
                 new TlsContexts(TlsConfig.forSelfSigned(certificateFiles), TlsPolicy.DEFAULT);
         try (ServerSocket listener = openListener()) {
@@ -131,17 +125,28 @@ return;
     }
 
     /**
- * Creates the certificate in a child JVM. That needs Bouncy Castle, but the training run must use etcdctl's module path, which omits it to start faster.
- */
-private static SelfSignedCertificates.CertificateFiles createCertificate(Path directory) throws IOException {
- Path firstJar = Path.of(System.getProperty("jdk.module.path").split(File.pathSeparator)[0]);
- Process child = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "--module-path=" + firstJar.getParent(), "--add-modules=org.bouncycastle.pkix", "--module=io.quorate.etcdctl/" + Warmup.class.getName(), directory.toString()).inheritIO().start();
- int exitCode = child.onExit().join().exitValue();
- if (exitCode != 0) throw new IOException("certificate generation exited with " + exitCode);
- return new SelfSignedCertificates.CertificateFiles(directory.resolve("cert.pem"), directory.resolve("key.pem"));
-}
+     * Creates the certificate in a child JVM. That needs Bouncy Castle, but the training run must
+     * use etcdctl's module path, which omits it to start faster.
+     */
+    private static SelfSignedCertificates.CertificateFiles createCertificate(Path directory)
+            throws IOException {
+        Path firstJar = Path.of(System.getProperty("jdk.module.path").split(File.pathSeparator)[0]);
+        Process child =
+                new ProcessBuilder(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "--module-path=" + firstJar.getParent(),
+                                "--add-modules=org.bouncycastle.pkix",
+                                "--module=io.quorate.etcdctl/" + Warmup.class.getName(),
+                                directory.toString())
+                        .inheritIO()
+                        .start();
+        int exitCode = child.onExit().join().exitValue();
+        if (exitCode != 0) throw new IOException("certificate generation exited with " + exitCode);
+        return new SelfSignedCertificates.CertificateFiles(
+                directory.resolve("cert.pem"), directory.resolve("key.pem"));
+    }
 
-private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
+    private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws IOException {
         SSLSocketFactory socketFactory = contexts.newServerContext().getSocketFactory();
         SSLSocket socket = (SSLSocket) socketFactory.createSocket(plainSocket, null, true);
         SSLParameters parameters = contexts.serverParameters();
@@ -223,24 +228,37 @@ private static Socket withTls(Socket plainSocket, TlsContexts contexts) throws I
         }
     }
 
-private static List<ServerServiceDefinition> fakeServices() {
- var header = ResponseHeader.newBuilder().setClusterId(1).setMemberId(1).setRevision(1);
- var kv = KeyValue.newBuilder().setKey(Keys.of("key")).setValue(Keys.of("value"));
- var member = Member.newBuilder().setID(1).setName("m1");
- return List.of(
-  answer(KVGrpc.getPutMethod(), PutResponse.newBuilder().setHeader(header).build()),
-  answer(KVGrpc.getRangeMethod(), RangeResponse.newBuilder().setHeader(header).addKvs(kv).build()),
-  answer(KVGrpc.getDeleteRangeMethod(), DeleteRangeResponse.getDefaultInstance()),
-  answer(KVGrpc.getTxnMethod(), TxnResponse.getDefaultInstance()),
-  answer(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantResponse.getDefaultInstance()),
-  answer(ClusterGrpc.getMemberListMethod(), MemberListResponse.newBuilder().addMembers(member).build()),
-  answer(MaintenanceGrpc.getStatusMethod(), StatusResponse.newBuilder().setHeader(header).setDbSize(1).build()),
-  answer(MaintenanceGrpc.getAlarmMethod(), AlarmResponse.getDefaultInstance()));
-}
+    private static List<ServerServiceDefinition> fakeServices() {
+        var header = ResponseHeader.newBuilder().setClusterId(1).setMemberId(1).setRevision(1);
+        var kv = KeyValue.newBuilder().setKey(Keys.of("key")).setValue(Keys.of("value"));
+        var member = Member.newBuilder().setID(1).setName("m1");
+        return List.of(
+                answer(KVGrpc.getPutMethod(), PutResponse.newBuilder().setHeader(header).build()),
+                answer(
+                        KVGrpc.getRangeMethod(),
+                        RangeResponse.newBuilder().setHeader(header).addKvs(kv).build()),
+                answer(KVGrpc.getDeleteRangeMethod(), DeleteRangeResponse.getDefaultInstance()),
+                answer(KVGrpc.getTxnMethod(), TxnResponse.getDefaultInstance()),
+                answer(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantResponse.getDefaultInstance()),
+                answer(
+                        ClusterGrpc.getMemberListMethod(),
+                        MemberListResponse.newBuilder().addMembers(member).build()),
+                answer(
+                        MaintenanceGrpc.getStatusMethod(),
+                        StatusResponse.newBuilder().setHeader(header).setDbSize(1).build()),
+                answer(MaintenanceGrpc.getAlarmMethod(), AlarmResponse.getDefaultInstance()));
+    }
 
-/** Returns a service with one unary method that always gives the same response. */
-private static <Q, R> ServerServiceDefinition answer(MethodDescriptor<Q, R> method, R response) {
- ServerCalls.UnaryMethod<Q, R> handler = (_, observer) -> { observer.onNext(response); observer.onCompleted(); };
- return ServerServiceDefinition.builder(requireNonNull(method.getServiceName())).addMethod(method, ServerCalls.asyncUnaryCall(handler)).build();
-}
+    /** Returns a service with one unary method that always gives the same response. */
+    private static <Q, R> ServerServiceDefinition answer(
+            MethodDescriptor<Q, R> method, R response) {
+        ServerCalls.UnaryMethod<Q, R> handler =
+                (_, observer) -> {
+                    observer.onNext(response);
+                    observer.onCompleted();
+                };
+        return ServerServiceDefinition.builder(requireNonNull(method.getServiceName()))
+                .addMethod(method, ServerCalls.asyncUnaryCall(handler))
+                .build();
+    }
 }

@@ -1,5 +1,7 @@
 package io.quorate.etcdutl;
 
+import static java.util.stream.Collectors.joining;
+
 import io.quorate.api.common.ByteSizes;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.terminal.ExitException;
@@ -10,6 +12,7 @@ import io.quorate.engine.state.mvcc.KvHash;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** The output formats of {@code --write-out}. */
 enum OutputFormat {
@@ -32,96 +35,69 @@ enum OutputFormat {
         throw new ExitException(ExitException.BAD_FEATURE, "unsupported output format");
     }
 
-    void print(SnapshotStatus status, Terminal terminal) {
-        String hash = Integer.toHexString(status.hash());
-        String size = ByteSizes.format(status.totalBytes());
-        long revision = status.revision();
-        long keyCount = status.totalKeys();
-        switch (this) {
-            case SIMPLE ->
-                    terminal.println(
-                            hash
-                                    + ", "
-                                    + revision
-                                    + ", "
-                                    + keyCount
-                                    + ", "
-                                    + size
-                                    + ", "
-                                    + status.version());
-            case FIELDS -> {
-                terminal.println("\"Hash\" : " + Integer.toUnsignedString(status.hash()));
-                terminal.println("\"Revision\" : " + revision);
-                terminal.println("\"Keys\" : " + keyCount);
-                terminal.println("\"Size\" : " + status.totalBytes());
-                terminal.println("\"Version\" : " + status.version());
-            }
-            case JSON ->
-                    terminal.println(
-                            "{\"hash\":"
-                                    + Integer.toUnsignedString(status.hash())
-                                    + ",\"revision\":"
-                                    + revision
-                                    + ",\"totalKey\":"
-                                    + keyCount
-                                    + ",\"totalSize\":"
-                                    + status.totalBytes()
-                                    + ",\"version\":\""
-                                    + status.version()
-                                    + "\"}");
-            case TABLE ->
-                    terminal.print(
-                            new Table(
-                                            List.of(
-                                                    "hash",
-                                                    "revision",
-                                                    "total keys",
-                                                    "total size",
-                                                    "version"),
-                                            List.of(
-                                                    List.of(
-                                                            hash,
-                                                            String.valueOf(revision),
-                                                            String.valueOf(keyCount),
-                                                            size,
-                                                            status.version())))
-                                    .render());
-            case PROTOBUF -> throw protobufUnsupportedError();
+    /**
+     * One value of a result.
+     *
+     * @param field its name in the fields format
+     * @param jsonName its name in JSON
+     * @param heading its name in a table
+     * @param value a number or a string, for the fields format and JSON
+     * @param text the value for people, in the simple format and in a table
+     */
+    private record Column(
+            String field, String jsonName, String heading, Object value, String text) {
+        Column(String field, String jsonName, String heading, Object value) {
+            this(field, jsonName, heading, value, value.toString());
         }
+
+        String toJson() {
+            return "\""
+                    + jsonName
+                    + "\":"
+                    + (value instanceof String ? "\"" + value + "\"" : value);
+        }
+    }
+
+    void print(SnapshotStatus status, Terminal terminal) {
+        long hash = Integer.toUnsignedLong(status.hash());
+        long size = status.totalBytes();
+        print(
+                terminal,
+                new Column("Hash", "hash", "hash", hash, Long.toHexString(hash)),
+                new Column("Revision", "revision", "revision", status.revision()),
+                new Column("Keys", "totalKey", "total keys", status.totalKeys()),
+                new Column("Size", "totalSize", "total size", size, ByteSizes.format(size)),
+                new Column("Version", "version", "version", status.version()));
     }
 
     void print(KvHash hash, Terminal terminal) {
-        String hashValue = Integer.toUnsignedString(hash.hash());
-        String revision = String.valueOf(hash.hashRevision());
-        String compactRevision = String.valueOf(hash.compactRevision());
+        long compacted = hash.compactRevision();
+        print(
+                terminal,
+                new Column("Hash", "hash", "hash", Integer.toUnsignedLong(hash.hash())),
+                new Column("Hash revision", "hashRevision", "hash revision", hash.hashRevision()),
+                new Column("Compact revision", "compactRevision", "compact revision", compacted));
+    }
+
+    private void print(Terminal terminal, Column... columns) {
+        List<String> texts = Stream.of(columns).map(Column::text).toList();
         switch (this) {
-            case SIMPLE -> terminal.println(hashValue + ", " + revision + ", " + compactRevision);
+            case SIMPLE -> terminal.println(String.join(", ", texts));
             case FIELDS -> {
-                terminal.println("\"Hash\" : " + hashValue);
-                terminal.println("\"Hash revision\" : " + revision);
-                terminal.println("\"Compact revision\" : " + compactRevision);
+                for (Column column : columns) {
+                    terminal.println("\"" + column.field + "\" : " + column.value);
+                }
             }
             case JSON ->
                     terminal.println(
-                            "{\"hash\":"
-                                    + hashValue
-                                    + ",\"hashRevision\":"
-                                    + revision
-                                    + ",\"compactRevision\":"
-                                    + compactRevision
-                                    + "}");
-            case TABLE ->
-                    terminal.print(
-                            new Table(
-                                            List.of("hash", "hash revision", "compact revision"),
-                                            List.of(List.of(hashValue, revision, compactRevision)))
-                                    .render());
-            case PROTOBUF -> throw protobufUnsupportedError();
+                            Stream.of(columns).map(Column::toJson).collect(joining(",", "{", "}")));
+            case TABLE -> {
+                List<String> headings = Stream.of(columns).map(Column::heading).toList();
+                terminal.print(new Table(headings, List.of(texts)).render());
+            }
+            case PROTOBUF ->
+                    throw new ExitException(
+                            ExitException.BAD_FEATURE, "protobuf not supported as output format");
         }
-    }
-
-    private static ExitException protobufUnsupportedError() {
-        return new ExitException(
-                ExitException.BAD_FEATURE, "protobuf not supported as output format");
     }
 }

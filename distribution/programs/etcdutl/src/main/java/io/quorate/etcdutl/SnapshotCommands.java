@@ -113,11 +113,9 @@ final class SnapshotCommands {
     }
 
     private static void status(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments("snapshot status requires exactly one argument");
-        }
+        String name = invocation.requireArgument("snapshot status requires exactly one argument");
         OfflineErrors.runAndTranslate(() -> {
-            try (BoltFile file = BoltFile.open(toPath(invocation.arguments().getFirst()))) {
+            try (BoltFile file = BoltFile.open(toPath(name))) {
                 OutputFormat format = OutputFormat.of(invocation);
                 format.print(SnapshotStatus.of(file), invocation.terminal());
             }
@@ -126,12 +124,10 @@ final class SnapshotCommands {
 
     private static void restore(Invocation invocation, Installation installation) {
         FlagValues flags = invocation.flags();
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments("snapshot restore requires exactly one argument");
-        }
+        String name = invocation.requireArgument("snapshot restore requires exactly one argument");
         var request =
                 new SnapshotRestore.Request(
-                        toPath(invocation.arguments().getFirst()),
+                        toPath(name),
                         flags.getBoolean(SKIP_HASH_CHECK),
                         restoredMember(flags, installation));
         ConsoleLog log =

@@ -15,12 +15,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.cli.terminal.Terminal;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.Generation.Origin;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.ManifestName;
-import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.BackupWriter;

@@ -85,13 +85,14 @@ public final class PluginsCommand {
                                         + "pass --sha256 or, over HTTPS only, publish it at the same"
                                         + " URL plus .sha256.");
         Command pluginsCommand =
-                new Command(new Command.Help(
-                        "plugins [command]",
-                        "Lists, installs and removes plugins",
-                        "Lists the installed plugins. The subcommands install, remove and verify"
-                                + " them.",
-                        "",
-                        ""),
+                new Command(
+                        new Command.Help(
+                                "plugins [command]",
+                                "Lists, installs and removes plugins",
+                                "Lists the installed plugins. The subcommands install, remove and verify"
+                                        + " them.",
+                                "",
+                                ""),
                         List.of(FORMAT_FLAG),
                         List.of(DIRECTORY_FLAG),
                         List.of(

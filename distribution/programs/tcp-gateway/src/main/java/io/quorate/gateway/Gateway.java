@@ -1,22 +1,23 @@
 package io.quorate.gateway;
 
-import java.net.ConnectException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ExecutorService;
 import io.quorate.api.common.GoFormat;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Forwards each client connection to an available cluster member. One thread accepts connections, and a virtual thread per connection dials a member and runs the {@link Relay}.
+ * Forwards each client connection to an available cluster member. One thread accepts connections,
+ * and a virtual thread per connection dials a member and runs the {@link Relay}.
  */
 final class Gateway implements AutoCloseable {
     /** The heap per client: two channels, a thread and a small buffer for each, and headroom. */
@@ -31,7 +32,7 @@ final class Gateway implements AutoCloseable {
     private final Duration retryDelay;
     private final GatewayLog log;
     private final Relay relay = new Relay();
-private final ExecutorService connectionThreads = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService connectionThreads = Executors.newVirtualThreadPerTaskExecutor();
     private final Thread acceptThread;
     private final Thread probeThread;
 
@@ -40,7 +41,7 @@ private final ExecutorService connectionThreads = Executors.newVirtualThreadPerT
             EndpointSelector selector,
             Duration retryDelay,
             GatewayLog log) {
-this.listener = listener;
+        this.listener = listener;
         this.selector = selector;
         this.retryDelay = retryDelay;
         this.log = log;
@@ -99,7 +100,7 @@ this.listener = listener;
                     rejectConnection(client);
                     continue;
                 }
-connectionThreads.execute(() -> forward(client));
+                connectionThreads.execute(() -> forward(client));
             } catch (ClosedChannelException e) {
                 return;
             } catch (IOException e) {
@@ -124,30 +125,32 @@ connectionThreads.execute(() -> forward(client));
         sleep(Duration.ofMillis(100));
     }
 
-private void forward(SocketChannel client) {
- try (client) {
-  Dialer.setSocketOptions(client);
-  try (SocketChannel server = dial()) { relay.run(client.socket(), server.socket()); }
- } catch (IOException | InterruptedException e) {
-  // The client has disconnected, no endpoint is reachable, or the gateway is closing.
- } finally {
-  connectionPermits.release();
- }
-}
+    private void forward(SocketChannel client) {
+        try (client) {
+            Dialer.setSocketOptions(client);
+            try (SocketChannel server = dial()) {
+                relay.run(client.socket(), server.socket());
+            }
+        } catch (IOException | InterruptedException e) {
+            // The client has disconnected, no endpoint is reachable, or the gateway is closing.
+        } finally {
+            connectionPermits.release();
+        }
+    }
 
-/** Connects to the first endpoint that is reachable. */
-private SocketChannel dial() throws IOException {
- for (MemberEndpoint endpoint : selector.candidates()) {
-  try {
-   SocketChannel server = Dialer.dial(endpoint);
-   reactivate(endpoint);
-   return server;
-  } catch (IOException e) {
-   deactivate(endpoint, e);
-  }
- }
- throw new ConnectException("no endpoint is reachable");
-}
+    /** Connects to the first endpoint that is reachable. */
+    private SocketChannel dial() throws IOException {
+        for (MemberEndpoint endpoint : selector.candidates()) {
+            try {
+                SocketChannel server = Dialer.dial(endpoint);
+                reactivate(endpoint);
+                return server;
+            } catch (IOException e) {
+                deactivate(endpoint, e);
+            }
+        }
+        throw new ConnectException("no endpoint is reachable");
+    }
 
     private void deactivate(MemberEndpoint endpoint, IOException failure) {
         if (!selector.deactivate(endpoint)) return;
@@ -204,11 +207,11 @@ private SocketChannel dial() throws IOException {
         listener.close();
         probeThread.interrupt();
         try {
- acceptThread.join();
-} catch (InterruptedException e) {
- Thread.currentThread().interrupt();
-}
-// An interrupt closes the channel on which a thread is blocked.
-connectionThreads.shutdownNow();
+            acceptThread.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        // An interrupt closes the channel on which a thread is blocked.
+        connectionThreads.shutdownNow();
     }
 }

@@ -8,9 +8,12 @@ import java.net.Socket;
 import java.util.concurrent.Semaphore;
 
 /**
- * Copies bytes between pairs of connections without inspecting them, on one virtual thread for each direction. Thread-safe.
+ * Copies bytes between pairs of connections without inspecting them, on one virtual thread for each
+ * direction. Thread-safe.
  *
- * <p>An idle direction holds no buffer. A slow receiver applies backpressure: the sender is not read until the previous data is written. Large buffers share one budget; while it is exhausted, a further slow receiver costs only {@link #SMALL_BUFFER_BYTES}.
+ * <p>An idle direction holds no buffer. A slow receiver applies backpressure: the sender is not
+ * read until the previous data is written. Large buffers share one budget; while it is exhausted, a
+ * further slow receiver costs only {@link #SMALL_BUFFER_BYTES}.
  */
 final class Relay {
     static final int BUDGET_BYTES = 4 << 20;
@@ -20,7 +23,8 @@ final class Relay {
     private final Semaphore budget = new Semaphore(BUDGET_BYTES);
 
     /**
-     * Relays until both directions have ended. The end of one is passed on as a half-close; a failure closes both connections.
+     * Relays until both directions have ended. The end of one is passed on as a half-close; a
+     * failure closes both connections.
      */
     void run(Socket client, Socket server) throws InterruptedException {
         Thread responses = Thread.startVirtualThread(() -> copy(server, client));
@@ -37,7 +41,9 @@ final class Relay {
         try {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
-            for (int first = in.read(); first >= 0; first = in.read()) copyAvailable(first, in, out);
+            for (int first = in.read(); first >= 0; first = in.read()) {
+                copyAvailable(first, in, out);
+            }
             to.shutdownOutput();
         } catch (IOException e) {
             closeQuietly(from);

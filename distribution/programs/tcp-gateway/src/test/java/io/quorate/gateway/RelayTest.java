@@ -1,7 +1,6 @@
 package io.quorate.gateway;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -23,7 +22,9 @@ import java.util.concurrent.Future;
 /** Tests that buffers are bounded, and released when a relayed connection ends abnormally. */
 @Timeout(60)
 class RelayTest {
-    private final ServerSocketChannel listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    private final ServerSocketChannel listener =
+            ServerSocketChannel.open()
+                    .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     private final List<SocketChannel> channels = new ArrayList<>();
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final Relay relay = new Relay();
@@ -59,7 +60,9 @@ class RelayTest {
         while (relay.bufferedBytes() < Relay.BUDGET_BYTES - (128 << 10)) {
             Connection sender = connect();
             Connection receiver = connect();
-            receiver.local.setOption(StandardSocketOptions.SO_SNDBUF, 4096).configureBlocking(false);
+            receiver.local
+                    .setOption(StandardSocketOptions.SO_SNDBUF, 4096)
+                    .configureBlocking(false);
             while (receiver.local.write(data.clear()) > 0) {
                 // Fills the socket buffers, because the receiver never reads.
             }
@@ -75,14 +78,17 @@ class RelayTest {
         Connection server = connect();
         var _ = start(client, server);
         var _ = executor.submit(() -> client.remote.write(data.clear()));
-        assertEquals(data.capacity(), server.remote.socket().getInputStream().readNBytes(data.capacity()).length);
+        assertEquals(
+                data.capacity(),
+                server.remote.socket().getInputStream().readNBytes(data.capacity()).length);
 
         close();
         assertEquals(0, relay.bufferedBytes());
     }
 
     private Connection connect() throws IOException {
-        var connection = new Connection(SocketChannel.open(listener.getLocalAddress()), listener.accept());
+        var connection =
+                new Connection(SocketChannel.open(listener.getLocalAddress()), listener.accept());
         channels.addAll(List.of(connection.remote, connection.local));
         return connection;
     }

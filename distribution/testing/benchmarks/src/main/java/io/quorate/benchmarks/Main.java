@@ -77,7 +77,8 @@ Options of all scenarios:
         Report report = new Report(options.serverNames());
         for (int round = 0; round < options.rounds(); round++) {
             for (BenchmarkOptions.Server server : options.serversInRound(round)) {
-                System.err.printf("round %d of %d, %s%n", round + 1, options.rounds(), server.name());
+                System.err.printf(
+                        "round %d of %d, %s%n", round + 1, options.rounds(), server.name());
                 switch (options.scenario()) {
                     case PRODUCTION -> ProductionScenario.measure(options, server, report);
                     case LOAD -> LoadScenario.measure(options, server, report);

@@ -1,16 +1,15 @@
 package io.quorate.benchmarks;
 
-import io.quorate.benchmarks.process.Commands;
-import java.util.List;
 import io.quorate.benchmarks.config.BenchmarkOptions;
+import io.quorate.benchmarks.process.Commands;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -54,7 +53,8 @@ final class RunMetadata {
 
     /** Returns the first line of {@code --version} that contains a version. */
     private static String readServerVersion(BenchmarkOptions.Server server) throws IOException {
-        return Commands.run(List.of(server.executable().toString(), "--version")).lines()
+        return Commands.run(List.of(server.executable().toString(), "--version"))
+                .lines()
                 .map(String::trim)
                 .filter(line -> line.contains("Version"))
                 .findFirst()

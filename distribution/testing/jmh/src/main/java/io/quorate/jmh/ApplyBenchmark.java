@@ -56,7 +56,10 @@ public class ApplyBenchmark {
         }
         index = 0;
         // The memory backend does not use its directory.
-        stateMachine = StateMachine.open(new MemoryStorageProvider().openState(new BenchmarkStorageEnv(Path.of(""))));
+        stateMachine =
+                StateMachine.open(
+                        new MemoryStorageProvider()
+                                .openState(new BenchmarkStorageEnv(Path.of(""))));
     }
 
     @TearDown(Level.Iteration)

@@ -13,13 +13,19 @@ import java.util.concurrent.Executor;
 /** The environment of a storage plugin with default settings, on real files. */
 record BenchmarkStorageEnv(Path directory) implements StorageEnv {
     @Override
-    public FileIo io() { return new NioFileIo(); }
+    public FileIo io() {
+        return new NioFileIo();
+    }
 
     @Override
-    public Settings settings() { return new Settings("storage", Map.of()); }
+    public Settings settings() {
+        return new Settings("storage", Map.of());
+    }
 
     @Override
-    public Executor background() { return Thread.ofPlatform().daemon()::start; }
+    public Executor background() {
+        return Thread.ofPlatform().daemon()::start;
+    }
 
     /** Ends JMH's forked JVM, because the results of this run would be invalid. */
     @Override

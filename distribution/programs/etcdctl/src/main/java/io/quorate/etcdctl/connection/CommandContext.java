@@ -1,7 +1,6 @@
 package io.quorate.etcdctl.connection;
 
 import io.grpc.MethodDescriptor;
-import java.util.concurrent.ThreadFactory;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.common.Latin1Strings;
@@ -21,14 +20,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ThreadFactory;
 
 /**
  * The context of one command: its global flags and environment variables, the client configuration
  * and the printer.
  */
 public final class CommandContext {
-/** Platform threads spare a short command the start of the virtual thread scheduler. */
-private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("etcdctl-", 0).factory();
+    /** Platform threads spare a short command the start of the virtual thread scheduler. */
+    private static final ThreadFactory THREADS =
+            Thread.ofPlatform().daemon().name("etcdctl-", 0).factory();
 
     public static final String CLIENT_LOGGER_NAME = "etcd-client";
     private static final String HEALTH_LOGGER_NAME = "client";
@@ -119,21 +120,28 @@ private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("
     }
 
     /** Sends one idempotent request with {@code --command-timeout}, on a new client. */
-public <ReqT, RespT> RespT read(MethodDescriptor<ReqT, RespT> method, ReqT request) {
- try (EtcdctlClient client = connect()) { return client.read(method, request); }
-}
+    public <ReqT, RespT> RespT read(MethodDescriptor<ReqT, RespT> method, ReqT request) {
+        try (EtcdctlClient client = connect()) {
+            return client.read(method, request);
+        }
+    }
 
-/** Like {@link #read}, but without a timeout. */
-public <ReqT, RespT> RespT readWithoutTimeout(MethodDescriptor<ReqT, RespT> method, ReqT request) {
- try (EtcdctlClient client = connectWithoutTimeout()) { return client.read(method, request); }
-}
+    /** Like {@link #read}, but without a timeout. */
+    public <ReqT, RespT> RespT readWithoutTimeout(
+            MethodDescriptor<ReqT, RespT> method, ReqT request) {
+        try (EtcdctlClient client = connectWithoutTimeout()) {
+            return client.read(method, request);
+        }
+    }
 
-/** Like {@link #read}, but retries only if no member has received the request. */
-public <ReqT, RespT> RespT write(MethodDescriptor<ReqT, RespT> method, ReqT request) {
- try (EtcdctlClient client = connect()) { return client.write(method, request); }
-}
+    /** Like {@link #read}, but retries only if no member has received the request. */
+    public <ReqT, RespT> RespT write(MethodDescriptor<ReqT, RespT> method, ReqT request) {
+        try (EtcdctlClient client = connect()) {
+            return client.write(method, request);
+        }
+    }
 
-/** Returns a client that applies {@code --command-timeout} to each request. */
+    /** Returns a client that applies {@code --command-timeout} to each request. */
     public EtcdctlClient connect() {
         return connect(config, timeout());
     }
@@ -211,23 +219,21 @@ public <ReqT, RespT> RespT write(MethodDescriptor<ReqT, RespT> method, ReqT requ
             String endpoint,
             TlsOptions tlsOptions,
             Optional<ClientConfig.Credentials> credentials) {
-return withConnectionOptions(baseConfig(flags), List.of(endpoint), tlsOptions, credentials);
-}
+        return withConnectionOptions(baseConfig(flags), List.of(endpoint), tlsOptions, credentials);
+    }
 
-/** Returns the limits and timeouts, with a placeholder for the endpoints. */
-private static ClientConfig baseConfig(FlagValues flags) {
-return ClientConfig.of("127.0.0.1:2379")
-                        .withTimeouts(flags.getDuration("dial-timeout"), Duration.ZERO)
-                        .withKeepAlive(
-                                flags.getDuration("keepalive-time"),
-                                flags.getDuration("keepalive-timeout"))
-                        .withMaxMessageBytes(
-                                limitOrDefault(
-                                        flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
-                                limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
-                        .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
-                        .withThreadFactory(THREADS);
-}
+    /** Returns the limits and timeouts, with a placeholder for the endpoints. */
+    private static ClientConfig baseConfig(FlagValues flags) {
+        return ClientConfig.of("127.0.0.1:2379")
+                .withTimeouts(flags.getDuration("dial-timeout"), Duration.ZERO)
+                .withKeepAlive(
+                        flags.getDuration("keepalive-time"), flags.getDuration("keepalive-timeout"))
+                .withMaxMessageBytes(
+                        limitOrDefault(flags.getLong("max-request-bytes"), DEFAULT_MAX_SEND_BYTES),
+                        limitOrDefault(flags.getLong("max-recv-bytes"), Integer.MAX_VALUE))
+                .withRetries(Integer.MAX_VALUE, RETRY_BACKOFF)
+                .withThreadFactory(THREADS);
+    }
 
     private static ClientConfig withConnectionOptions(
             ClientConfig config,

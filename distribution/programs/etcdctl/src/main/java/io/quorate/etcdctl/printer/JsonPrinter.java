@@ -1,7 +1,5 @@
 package io.quorate.etcdctl.printer;
 
-import java.util.function.BiConsumer;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
 import io.quorate.api.common.JsonWriter;
@@ -20,10 +18,10 @@ import io.quorate.api.proto.MemberRemoveResponse;
 import io.quorate.api.proto.MemberUpdateResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchResponse;
-import io.quorate.api.proto.mvcc.Event;
 import io.quorate.cli.terminal.Terminal;
 
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -55,7 +53,8 @@ final class JsonPrinter extends Printer {
         printObject(json -> {
             json.name("Header");
             EtcdctlJson.write(response.getHeader(), json);
-writeSlice(response.getEventsList(), json.name("Events"), e -> EtcdctlJson.write(e, json));
+            writeSlice(
+                    response.getEventsList(), json.name("Events"), e -> EtcdctlJson.write(e, json));
             json.name("CompactRevision").value(response.getCompactRevision());
             json.name("Canceled").value(response.getCanceled());
             json.name("Created").value(response.getCreated());
@@ -91,7 +90,10 @@ writeSlice(response.getEventsList(), json.name("Events"), e -> EtcdctlJson.write
             json.name("id").value(response.getID());
             json.name("ttl").value(response.getTTL());
             json.name("granted-ttl").value(response.getGrantedTTL());
-writeSlice(response.getKeysList(), json.name("keys"), key -> json.value(key.toByteArray()));
+            writeSlice(
+                    response.getKeysList(),
+                    json.name("keys"),
+                    key -> json.value(key.toByteArray()));
         });
     }
 
@@ -183,39 +185,61 @@ writeSlice(response.getKeysList(), json.name("keys"), key -> json.value(key.toBy
 
     // ---- endpoints
 
-private <T> void printObjects(List<T> elements, BiConsumer<T, JsonWriter> fields) {
- JsonWriter json = JsonWriter.goCompatible();
- writeSlice(elements, json, element -> { fields.accept(element, json.beginObject()); json.endObject(); });
- terminal.println(Latin1Strings.encodeUtf8(json.toString()));
-}
+    private <T> void printObjects(List<T> elements, BiConsumer<T, JsonWriter> fields) {
+        JsonWriter json = JsonWriter.goCompatible();
+        writeSlice(
+                elements,
+                json,
+                element -> {
+                    fields.accept(element, json.beginObject());
+                    json.endObject();
+                });
+        terminal.println(Latin1Strings.encodeUtf8(json.toString()));
+    }
 
-/** Writes an array, or null if it is empty, as Go encodes a nil slice. */
-private static <T> void writeSlice(List<T> elements, JsonWriter json, Consumer<T> writer) {
- if (elements.isEmpty()) { json.nullValue(); } else { json.beginArray(); elements.forEach(writer); json.endArray(); }
-}
+    /** Writes an array, or null if it is empty, as Go encodes a nil slice. */
+    private static <T> void writeSlice(List<T> elements, JsonWriter json, Consumer<T> writer) {
+        if (elements.isEmpty()) {
+            json.nullValue();
+        } else {
+            json.beginArray();
+            elements.forEach(writer);
+            json.endArray();
+        }
+    }
 
-@Override
-public void health(List<EndpointResults.Health> endpoints) {
- printObjects(endpoints, (health, json) -> {
-  json.name("endpoint").value(Latin1Strings.decodeUtf8(health.endpoint()));
-  json.name("health").value(health.healthy());
-  json.name("took").value(Latin1Strings.decodeUtf8(health.took()));
-  if (!health.error().isEmpty()) { json.name("error").value(Latin1Strings.decodeUtf8(health.error())); }
- });
-}
+    @Override
+    public void health(List<EndpointResults.Health> endpoints) {
+        printObjects(
+                endpoints,
+                (health, json) -> {
+                    json.name("endpoint").value(Latin1Strings.decodeUtf8(health.endpoint()));
+                    json.name("health").value(health.healthy());
+                    json.name("took").value(Latin1Strings.decodeUtf8(health.took()));
+                    if (!health.error().isEmpty()) {
+                        json.name("error").value(Latin1Strings.decodeUtf8(health.error()));
+                    }
+                });
+    }
 
-@Override
-public void status(List<EndpointResults.Status> endpoints) {
- printObjects(endpoints, (status, json) -> writeResult(json, status.endpoint(), "Status", status.response()));
-}
+    @Override
+    public void status(List<EndpointResults.Status> endpoints) {
+        printObjects(
+                endpoints,
+                (status, json) ->
+                        writeResult(json, status.endpoint(), "Status", status.response()));
+    }
 
-@Override
-public void hashKv(List<EndpointResults.HashKv> endpoints) {
- printObjects(endpoints, (hash, json) -> writeResult(json, hash.endpoint(), "HashKV", hash.response()));
-}
+    @Override
+    public void hashKv(List<EndpointResults.HashKv> endpoints) {
+        printObjects(
+                endpoints,
+                (hash, json) -> writeResult(json, hash.endpoint(), "HashKV", hash.response()));
+    }
 
-private static void writeResult(JsonWriter json, String endpoint, String name, Message response) {
- json.name("Endpoint").value(Latin1Strings.decodeUtf8(endpoint));
- EtcdctlJson.write(response, json.name(name));
-}
+    private static void writeResult(
+            JsonWriter json, String endpoint, String name, Message response) {
+        json.name("Endpoint").value(Latin1Strings.decodeUtf8(endpoint));
+        EtcdctlJson.write(response, json.name(name));
+    }
 }

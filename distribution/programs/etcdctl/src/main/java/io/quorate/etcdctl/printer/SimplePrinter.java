@@ -1,9 +1,9 @@
 package io.quorate.etcdctl.printer;
 
-import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AlarmMember;

@@ -25,5 +25,4 @@ public final class KeyRanges {
     public static String toLatin1(ByteString key) {
         return key.toString(StandardCharsets.ISO_8859_1);
     }
-
 }

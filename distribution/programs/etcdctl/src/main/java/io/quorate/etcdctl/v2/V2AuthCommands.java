@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.v2;
 
 import static io.quorate.api.common.Latin1Strings.decodeUtf8;
+
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.Latin1Strings;
@@ -108,12 +109,13 @@ final class V2AuthCommands {
         invocation.terminal().println("Password updated");
     }
 
-    private static void putPassword(V2Context context, V2Client client, String user, String password) {
-String text = decodeUtf8(password);
-putEntity(context, client, "user", user, json -> json.name("password").value(text));
-}
+    private static void putPassword(
+            V2Context context, V2Client client, String user, String password) {
+        String text = decodeUtf8(password);
+        putEntity(context, client, "user", user, json -> json.name("password").value(text));
+    }
 
-private static void getUser(Invocation invocation) {
+    private static void getUser(Invocation invocation) {
         String name = nameArgument(invocation, "user");
         V2Response response = getEntity(new V2Context(invocation), "user", name);
         List<String> roles = parseResponse(response, json -> readNames(json, "roles", "role"));
@@ -200,9 +202,9 @@ private static void getUser(Invocation invocation) {
     /** Returns the paths that a role may read or write, formatted as output lines. */
     private static List<String> readPaths(JsonReader json, String access) {
         List<String> paths = new ArrayList<>();
-Runnable readList = () -> paths.addAll(V2Client.readStrings(json));
-Runnable readKv = () -> readField(json, access, readList);
-readField(json, "permissions", () -> readField(json, "kv", readKv));
+        Runnable readList = () -> paths.addAll(V2Client.readStrings(json));
+        Runnable readKv = () -> readField(json, access, readList);
+        readField(json, "permissions", () -> readField(json, "kv", readKv));
         return paths.stream().map(path -> "\t" + Latin1Strings.encodeUtf8(path)).toList();
     }
 

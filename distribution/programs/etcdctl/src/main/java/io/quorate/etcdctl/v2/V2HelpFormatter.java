@@ -52,7 +52,9 @@ record V2HelpFormatter(Command root, String version) {
                 "USAGE",
                 hasSubcommands
                         ? path + " command [command options] [arguments...]"
-                        : (path + options + command.help().use().substring(command.name().length())));
+                        : (path
+                                + options
+                                + command.help().use().substring(command.name().length())));
         if (!command.help().description().isEmpty()) {
             appendSection(out, "DESCRIPTION", command.help().description());
         }

@@ -3,17 +3,14 @@ package io.quorate.benchmarks.client;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Deadline;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.http2.ByteSink;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.ArrayList;
@@ -102,7 +99,7 @@ public final class GrpcConnections implements AutoCloseable {
     }
 
     /** Returns the channel for the client with this index. Clients are distributed evenly. */
-public Channel channelFor(int clientIndex) {
+    public Channel channelFor(int clientIndex) {
         return connections.get(clientIndex % connections.size());
     }
 

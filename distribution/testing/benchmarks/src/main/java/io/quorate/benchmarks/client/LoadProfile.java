@@ -1,9 +1,9 @@
 package io.quorate.benchmarks.client;
 
-import io.quorate.api.proto.PutRequest;
 import com.google.protobuf.ByteString;
 
-import java.nio.charset.StandardCharsets;
+import io.quorate.api.proto.PutRequest;
+
 import java.util.Locale;
 import java.util.SplittableRandom;
 
@@ -16,13 +16,8 @@ import java.util.SplittableRandom;
  * @param rate requests per second for an open loop, or 0 for a closed loop
  */
 public record LoadProfile(
-        int connections,
-        int clients,
-        
-        int valueBytes,
-        int keys,
-        int rate,
-        int members) {
+        int connections, int clients, int valueBytes, int keys, int rate, int members) {
+
     private static final int KEY_BYTES = 16;
     private static final int DEFAULT_VALUE_BYTES = 256;
 
@@ -46,7 +41,7 @@ public record LoadProfile(
     /** Returns the key with this index: its decimal digits, padded with zeros. */
     public ByteString key(long index) {
         String digits = Long.toString(index);
-return ByteString.copyFromUtf8("0".repeat(KEY_BYTES - digits.length()) + digits);
+        return ByteString.copyFromUtf8("0".repeat(KEY_BYTES - digits.length()) + digits);
     }
 
     /** Returns an incompressible value that depends only on the index. */
@@ -55,7 +50,6 @@ return ByteString.copyFromUtf8("0".repeat(KEY_BYTES - digits.length()) + digits)
         new SplittableRandom(index).nextBytes(value);
         return ByteString.copyFrom(value);
     }
-
 
     /** Returns a request that writes the key and the value with this index. */
     public PutRequest put(long index) {

@@ -1,13 +1,5 @@
 package io.quorate.benchmarks.client;
 
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import java.io.ByteArrayInputStream;
-import java.io.InputStream;
-import java.util.concurrent.CompletionException;
-import java.util.function.IntFunction;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
@@ -16,19 +8,25 @@ import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.MaintenanceGrpc;
-import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.api.proto.WatchGrpc;
 
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 
 /** Method descriptors for serialized messages, and helpers for unmeasured RPCs. */
 public final class Rpcs {
@@ -53,15 +51,12 @@ public final class Rpcs {
                 }
             };
 
-
-    public static final MethodDescriptor<byte[], byte[]> PUT =
-            serialized(KVGrpc.getPutMethod());
+    public static final MethodDescriptor<byte[], byte[]> PUT = serialized(KVGrpc.getPutMethod());
     public static final MethodDescriptor<byte[], byte[]> RANGE =
             serialized(KVGrpc.getRangeMethod());
     public static final MethodDescriptor<byte[], byte[]> DELETE =
             serialized(KVGrpc.getDeleteRangeMethod());
-    public static final MethodDescriptor<byte[], byte[]> TXN =
-            serialized(KVGrpc.getTxnMethod());
+    public static final MethodDescriptor<byte[], byte[]> TXN = serialized(KVGrpc.getTxnMethod());
     public static final MethodDescriptor<byte[], byte[]> COMPACT =
             serialized(KVGrpc.getCompactMethod());
     static final MethodDescriptor<byte[], byte[]> STATUS =
@@ -74,15 +69,17 @@ public final class Rpcs {
 
     /** The keepalive stream, used for a single renewal. */
     public static final MethodDescriptor<byte[], byte[]> LEASE_KEEP_ALIVE =
-            serialized(LeaseGrpc.getLeaseKeepAliveMethod()).toBuilder().setType(MethodDescriptor.MethodType.UNARY).build();
+            serialized(LeaseGrpc.getLeaseKeepAliveMethod()).toBuilder()
+                    .setType(MethodDescriptor.MethodType.UNARY)
+                    .build();
 
     private static final int TIMEOUT_SECONDS = 60;
 
     private Rpcs() {}
 
-private static MethodDescriptor<byte[], byte[]> serialized(MethodDescriptor<?, ?> method) {
- return method.toBuilder(RAW_MARSHALLER, RAW_MARSHALLER).build();
-}
+    private static MethodDescriptor<byte[], byte[]> serialized(MethodDescriptor<?, ?> method) {
+        return method.toBuilder(RAW_MARSHALLER, RAW_MARSHALLER).build();
+    }
 
     /** Makes a blocking unary call and returns the serialized response. */
     public static byte[] call(
@@ -147,11 +144,17 @@ private static MethodDescriptor<byte[], byte[]> serialized(MethodDescriptor<?, ?
     }
 
     /**
-     * Sends the requests with indexes from 0 to {@code count - 1}, at most {@code concurrency} at a time, and waits for them.
+     * Sends the requests with indexes from 0 to {@code count - 1}, at most {@code concurrency} at a
+     * time, and waits for them.
      *
      * @throws CompletionException if a request fails
      */
-    public static void callAll(GrpcConnections connections, MethodDescriptor<byte[], byte[]> method, int count, int concurrency, IntFunction<byte[]> requests) {
+    public static void callAll(
+            GrpcConnections connections,
+            MethodDescriptor<byte[], byte[]> method,
+            int count,
+            int concurrency,
+            IntFunction<byte[]> requests) {
         Deque<CompletableFuture<byte[]>> inFlight = new ArrayDeque<>();
         for (int i = 0; i < count; i++) {
             if (inFlight.size() == concurrency) inFlight.remove().join();

@@ -1,19 +1,17 @@
 package io.quorate.benchmarks.config;
 
-import java.util.stream.Stream;
 import io.quorate.benchmarks.client.LoadProfile;
-
 import io.quorate.benchmarks.workload.Workload;
 
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A scenario and its options, validated on construction. */
 public final class BenchmarkOptions {
@@ -56,7 +54,7 @@ public final class BenchmarkOptions {
     private final List<Workload> workloads;
     private final int members;
     private final int keys;
- private final Target target;
+    private final Target target;
     private final Duration warmUp;
     private final Duration duration;
     private final int rounds;
@@ -82,7 +80,7 @@ public final class BenchmarkOptions {
                     "--json");
 
     private BenchmarkOptions(List<String> args) {
- scenario = parseName(Scenario.class, "command", args.getFirst());
+        scenario = parseName(Scenario.class, "command", args.getFirst());
         this.args = List.copyOf(args);
         for (int i = 1; i < args.size(); i += 2) {
             String option = args.get(i);
@@ -106,7 +104,10 @@ public final class BenchmarkOptions {
             throw new IllegalArgumentException("failover requires at least 3 members");
         }
         target = parseName(Target.class, "target", lastValue("--target").orElse("all"));
-        workloads = listOption("--workloads", "put,range,serializable").map(name -> parseName(Workload.class, "workload", name)).toList();
+        workloads =
+                listOption("--workloads", "put,range,serializable")
+                        .map(name -> parseName(Workload.class, "workload", name))
+                        .toList();
         keys = intOption("--keys", scenario.keys);
         if (keys < Workload.KEYS_PER_PREFIX && workloads.contains(Workload.PREFIX)) {
             throw new IllegalArgumentException("the prefix workload requires --keys 1000 or more");
@@ -119,7 +120,8 @@ public final class BenchmarkOptions {
         for (int valueBytes : intListOption("--value-bytes", "256")) {
             for (int clients : intListOption("--clients", "64")) {
                 int connections = Math.min(intOption("--connections", 4), clients);
-                profiles.add(new LoadProfile(connections, clients, valueBytes, keys, rate, members));
+                profiles.add(
+                        new LoadProfile(connections, clients, valueBytes, keys, rate, members));
             }
         }
     }
@@ -140,7 +142,9 @@ public final class BenchmarkOptions {
                 System.getProperty("quorate.benchmarks.home", "distribution/testing/benchmarks"));
     }
 
-    public Scenario scenario() { return scenario; }
+    public Scenario scenario() {
+        return scenario;
+    }
 
     /** Returns one server, or two to compare. */
     public List<Server> servers() {
@@ -164,9 +168,11 @@ public final class BenchmarkOptions {
         return profiles;
     }
 
-    public int keys() { return keys; }
+    public int keys() {
+        return keys;
+    }
 
-public int members() {
+    public int members() {
         return members;
     }
 
@@ -257,7 +263,8 @@ public int members() {
             names.add(constant.name().toLowerCase(Locale.ROOT));
             if (names.getLast().equals(name)) return constant;
         }
-        throw new IllegalArgumentException("unknown %s %s (available: %s)".formatted(noun, name, String.join(", ", names)));
+        throw new IllegalArgumentException(
+                "unknown %s %s (available: %s)".formatted(noun, name, String.join(", ", names)));
     }
 
     private static int parsePositive(String option, String text) {

@@ -15,14 +15,18 @@ public record DiskCounters(double logSyncs, double commits) {
     private static final String COMMITS =
             "etcd_debugging_disk_backend_commit_write_duration_seconds_count";
 
-/** Parses a response of {@code /metrics}. */
-public static DiskCounters fromMetrics(String metrics) {
- return new DiskCounters(value(metrics, LOG_SYNCS), value(metrics, COMMITS));
-}
+    /** Parses a response of {@code /metrics}. */
+    public static DiskCounters fromMetrics(String metrics) {
+        return new DiskCounters(value(metrics, LOG_SYNCS), value(metrics, COMMITS));
+    }
 
-private static double value(String metrics, String name) {
- return metrics.lines().filter(line -> line.startsWith(name + " ")).mapToDouble(line -> Double.parseDouble(line.substring(name.length()))).findFirst().orElseThrow(() -> new IllegalArgumentException("metric not found: " + name));
-}
+    private static double value(String metrics, String name) {
+        return metrics.lines()
+                .filter(line -> line.startsWith(name + " "))
+                .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("metric not found: " + name));
+    }
 
     DiskCounters plus(DiskCounters other) {
         return new DiskCounters(logSyncs + other.logSyncs, commits + other.commits);

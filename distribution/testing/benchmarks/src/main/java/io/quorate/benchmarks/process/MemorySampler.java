@@ -53,9 +53,9 @@ public final class MemorySampler implements AutoCloseable {
             exits++;
             System.err.println("a member exited:\n" + process.logTailText());
         }
-results.add(Report.Metric.EXITS, exits);
-results.addBytes(Report.Metric.PEAK_RSS, peakResidentBytes.get());
-results.addBytes(Report.Metric.PEAK_ANONYMOUS, peakAnonymousBytes.get());
+        results.add(Report.Metric.EXITS, exits);
+        results.addBytes(Report.Metric.PEAK_RSS, peakResidentBytes.get());
+        results.addBytes(Report.Metric.PEAK_ANONYMOUS, peakAnonymousBytes.get());
     }
 
     @Override

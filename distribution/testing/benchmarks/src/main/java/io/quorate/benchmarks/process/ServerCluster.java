@@ -1,9 +1,7 @@
 package io.quorate.benchmarks.process;
 
-import java.util.stream.Stream;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.benchmarks.client.GrpcConnections;
-
 import io.quorate.benchmarks.client.Rpcs;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.timing.Sleep;
@@ -11,10 +9,10 @@ import io.quorate.benchmarks.timing.Sleep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A cluster of one or more members that run the same server binary, each with its own process and
@@ -27,29 +25,38 @@ public final class ServerCluster implements AutoCloseable {
     private final List<ServerProcess.Member> members;
     private final List<ServerProcess> processes = new CopyOnWriteArrayList<>();
 
-/** A statistic of one process. */
-@FunctionalInterface
-public interface Statistic { long of(ProcessStats process) throws IOException; }
+    /** A statistic of one process. */
+    @FunctionalInterface
+    public interface Statistic {
+        long of(ProcessStats process) throws IOException;
+    }
 
-/** Bootstraps a cluster and waits until every member is ready. */
-private ServerCluster(BenchmarkOptions options, BenchmarkOptions.Server server, String clientScheme, String peerScheme, List<String> tlsFlags) throws IOException {
- this.server = server;
- flags = Stream.concat(tlsFlags.stream(), options.serverFlags().stream()).toList();
- directory = Files.createTempDirectory(options.directory(), "benchmark-");
- members = ServerProcess.Member.allocate(options.members(), clientScheme, peerScheme);
- try {
-  for (int i = 0; i < members.size(); i++) processes.add(startMember(i));
-  for (ServerProcess process : processes) process.awaitReady();
- } catch (IOException e) {
-  close();
-  throw e;
- }
-}
+    /** Bootstraps a cluster and waits until every member is ready. */
+    private ServerCluster(
+            BenchmarkOptions options,
+            BenchmarkOptions.Server server,
+            String clientScheme,
+            String peerScheme,
+            List<String> tlsFlags)
+            throws IOException {
+        this.server = server;
+        flags = Stream.concat(tlsFlags.stream(), options.serverFlags().stream()).toList();
+        directory = Files.createTempDirectory(options.directory(), "benchmark-");
+        members = ServerProcess.Member.allocate(options.members(), clientScheme, peerScheme);
+        try {
+            for (int i = 0; i < members.size(); i++) processes.add(startMember(i));
+            for (ServerProcess process : processes) process.awaitReady();
+        } catch (IOException e) {
+            close();
+            throw e;
+        }
+    }
 
-/** Bootstraps a cluster without TLS. */
-public static ServerCluster plaintext(BenchmarkOptions options, BenchmarkOptions.Server server) throws IOException {
- return new ServerCluster(options, server, "http", "http", List.of());
-}
+    /** Bootstraps a cluster without TLS. */
+    public static ServerCluster plaintext(BenchmarkOptions options, BenchmarkOptions.Server server)
+            throws IOException {
+        return new ServerCluster(options, server, "http", "http", List.of());
+    }
 
     /**
      * Bootstraps a cluster that requires mutual TLS. The methods of this class that send requests
@@ -58,7 +65,8 @@ public static ServerCluster plaintext(BenchmarkOptions options, BenchmarkOptions
     public static ServerCluster withMutualTls(
             BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
             throws IOException {
-        return new ServerCluster(options, server, "https", "https", tls.serverFlags("--", "--peer-"));
+        return new ServerCluster(
+                options, server, "https", "https", tls.serverFlags("--", "--peer-"));
     }
 
     /**
@@ -70,12 +78,15 @@ public static ServerCluster plaintext(BenchmarkOptions options, BenchmarkOptions
         return new ServerCluster(options, server, "http", "https", tls.serverFlags("--peer-"));
     }
 
-private ServerProcess startMember(int index) throws IOException {
- String initialCluster = members.stream().map(member -> member.name() + "=" + member.peerUrl()).collect(Collectors.joining(","));
- ServerProcess.Member member = members.get(index);
- Path memberDirectory = Files.createDirectories(directory.resolve(member.name()));
- return new ServerProcess(server, flags, member, initialCluster, memberDirectory);
-}
+    private ServerProcess startMember(int index) throws IOException {
+        String initialCluster =
+                members.stream()
+                        .map(member -> member.name() + "=" + member.peerUrl())
+                        .collect(Collectors.joining(","));
+        ServerProcess.Member member = members.get(index);
+        Path memberDirectory = Files.createDirectories(directory.resolve(member.name()));
+        return new ServerProcess(server, flags, member, initialCluster, memberDirectory);
+    }
 
     public ServerProcess.Member member(int index) {
         return members.get(index);
@@ -94,7 +105,6 @@ private ServerProcess startMember(int index) throws IOException {
         for (ServerProcess process : processes) process.awaitReady();
     }
 
-    
     public int size() {
         return processes.size();
     }
@@ -110,10 +120,13 @@ private ServerProcess startMember(int index) throws IOException {
     /**
      * Waits for a leader and opens gRPC connections to the members selected by {@code --target}.
      */
-    public GrpcConnections connect(BenchmarkOptions.Target target, int connections) throws IOException {
+    public GrpcConnections connect(BenchmarkOptions.Target target, int connections)
+            throws IOException {
         ServerProcess.Member leader = members.get(awaitLeader());
-List<ServerProcess.Member> targets = target == BenchmarkOptions.Target.LEADER ? List.of(leader) : members;
-return new GrpcConnections(targets.stream().map(ServerProcess.Member::clientPort).toList(), connections);
+        List<ServerProcess.Member> targets =
+                target == BenchmarkOptions.Target.LEADER ? List.of(leader) : members;
+        return new GrpcConnections(
+                targets.stream().map(ServerProcess.Member::clientPort).toList(), connections);
     }
 
     /** Waits until a member reports itself as the leader, and returns its index. */
@@ -135,7 +148,7 @@ return new GrpcConnections(targets.stream().map(ServerProcess.Member::clientPort
     }
 
     /** Returns the sum of a statistic over all members. */
-public long sum(Statistic statistic) throws IOException {
+    public long sum(Statistic statistic) throws IOException {
         long sum = 0;
         for (ServerProcess process : processes) sum += statistic.of(process.stats());
         return sum;

@@ -1,14 +1,14 @@
 package io.quorate.benchmarks.process;
 
-import java.net.URI;
-import java.io.InputStream;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** A member that runs in its own process and data directory. */
-public final class ServerProcess  {
+public final class ServerProcess {
     private static final String READY_MESSAGE = "ready to serve client requests";
     private static final int TIMEOUT_SECONDS = 180;
     private static final int LOG_TAIL_LINES = 30;
@@ -51,7 +51,7 @@ public final class ServerProcess  {
         }
 
         /** Returns members with ports that are currently free. */
-static List<Member> allocate(int count, String clientScheme, String peerScheme) {
+        static List<Member> allocate(int count, String clientScheme, String peerScheme) {
             List<ServerSocket> sockets = new ArrayList<>();
             try {
                 // Keep all sockets open at once, so that no port is allocated twice.
@@ -81,11 +81,9 @@ static List<Member> allocate(int count, String clientScheme, String peerScheme) 
      */
     ServerProcess(
             BenchmarkOptions.Server server,
-            
             List<String> flags,
             Member member,
             String initialCluster,
-            
             Path directory)
             throws IOException {
         this.name = server.name();
@@ -99,14 +97,14 @@ static List<Member> allocate(int count, String clientScheme, String peerScheme) 
         command.addAll(List.of("--listen-peer-urls", member.peerUrl()));
         command.addAll(List.of("--initial-advertise-peer-urls", member.peerUrl()));
         command.addAll(List.of("--initial-cluster", initialCluster));
-command.addAll(flags);
+        command.addAll(flags);
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD"));
         process = builder.start();
         // Do not leak the server if the benchmark is interrupted.
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().unstarted(process::destroyForcibly));
-Thread.ofPlatform().daemon().name("server-output").start(this::readOutput);
+        Thread.ofPlatform().daemon().name("server-output").start(this::readOutput);
     }
 
     private void readOutput() {
@@ -152,8 +150,8 @@ Thread.ofPlatform().daemon().name("server-output").start(this::readOutput);
     /** Returns the member's fsync counters from its metrics. */
     DiskCounters diskCounters() throws IOException {
         try (InputStream in = URI.create(member.clientUrl() + "/metrics").toURL().openStream()) {
-return DiskCounters.fromMetrics(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-}
+            return DiskCounters.fromMetrics(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+        }
     }
 
     ProcessStats stats() {

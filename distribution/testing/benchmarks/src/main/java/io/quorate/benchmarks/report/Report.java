@@ -1,17 +1,13 @@
 package io.quorate.benchmarks.report;
 
 import io.quorate.api.common.JsonWriter;
-import io.quorate.benchmarks.timing.LatencyHistogram;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Collects the results of several rounds by server, operation, load profile and metric. With two
@@ -43,21 +39,25 @@ public final class Report {
         MILLIS("ms"),
         SERVER_CPU("server CPU ms");
 
-/** The name with its unit, as used in tables and result files. */
-private final String label;
+        /** The name with its unit, as used in tables and result files. */
+        private final String label;
 
-Metric(String label) { this.label = label; }
-}
+        Metric(String label) {
+            this.label = label;
+        }
+    }
 
-/** Receives the results of one server for one operation and load profile. */
-@FunctionalInterface
-public interface Results {
- /** Adds the value of one round. */
- void add(Metric metric, double value);
+    /** Receives the results of one server for one operation and load profile. */
+    @FunctionalInterface
+    public interface Results {
+        /** Adds the value of one round. */
+        void add(Metric metric, double value);
 
- /** Adds a size to a metric whose unit is MiB. */
- default void addBytes(Metric metric, long bytes) { add(metric, bytes / (double) (1 << 20)); }
-}
+        /** Adds a size to a metric whose unit is MiB. */
+        default void addBytes(Metric metric, long bytes) {
+            add(metric, bytes / (double) (1 << 20));
+        }
+    }
 
     /** Identifies a row by operation, load profile and metric. */
     private record RowKey(String operation, String loadLabel, Metric metric) {
@@ -73,10 +73,15 @@ public interface Results {
         this.servers = servers;
     }
 
-/** Returns the receiver of a server's results. The load label may be empty. */
-public Results resultsOf(String server, String operation, String loadLabel) {
- return (metric, value) -> rows.computeIfAbsent(new RowKey(operation, loadLabel, metric), _ -> new LinkedHashMap<>()).computeIfAbsent(server, _ -> new ArrayList<>()).add(value);
-}
+    /** Returns the receiver of a server's results. The load label may be empty. */
+    public Results resultsOf(String server, String operation, String loadLabel) {
+        return (metric, value) ->
+                rows.computeIfAbsent(
+                                new RowKey(operation, loadLabel, metric),
+                                _ -> new LinkedHashMap<>())
+                        .computeIfAbsent(server, _ -> new ArrayList<>())
+                        .add(value);
+    }
 
     /** Returns a text table with the median, minimum and maximum of each metric. */
     public String toTextTable() {
@@ -94,10 +99,7 @@ public Results resultsOf(String server, String operation, String loadLabel) {
             for (String server : servers) {
                 List<Double> serverValues = values.getOrDefault(server, List.of());
                 out.append(
-                        String.format(
-                                Locale.ROOT,
-                                "%-36s",
-                                formatMedianAndRange(serverValues, 1)));
+                        String.format(Locale.ROOT, "%-36s", formatMedianAndRange(serverValues, 1)));
             }
             if (servers.size() == 2) out.append(formatMedianAndRange(ratios(values), 2));
             out.append('\n');
@@ -120,7 +122,7 @@ public Results resultsOf(String server, String operation, String loadLabel) {
                         .append(",\n"));
         List<String> lines = new ArrayList<>();
         rows.forEach((row, values) -> lines.add(json(row, values)));
-return out + "  \"results\": [\n" + String.join(",\n", lines) + "\n  ]\n}\n";
+        return out + "  \"results\": [\n" + String.join(",\n", lines) + "\n  ]\n}\n";
     }
 
     private String json(RowKey row, Map<String, List<Double>> values) {

@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /**
  * Measures failover time as seen by clients of the surviving members: from killing the leader to
@@ -45,7 +44,8 @@ public final class FailoverScenario {
 
     private FailoverScenario() {}
 
-    public static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    public static void measure(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         String loadLabel = LoadProfile.pluralize(options.members(), "member");
         measure(ServerCluster.plaintext(options, server), loadLabel, options, server, report);
@@ -77,12 +77,10 @@ public final class FailoverScenario {
                 // Lets all members learn the leader, and the previously killed member catch up.
                 Sleep.millis(options.warmUp().toMillis());
                 Outage outage = killLeaderAndMeasureOutage(cluster, leaderIndex, options.members());
-                report.resultsOf(server.name(), "failover, first put", loadLabel).add(
-                        Report.Metric.MILLIS,
-                        outage.putNanos / 1e6);
-                report.resultsOf(server.name(), "failover, first read", loadLabel).add(
-                        Report.Metric.MILLIS,
-                        outage.readNanos / 1e6);
+                report.resultsOf(server.name(), "failover, first put", loadLabel)
+                        .add(Report.Metric.MILLIS, outage.putNanos / 1e6);
+                report.resultsOf(server.name(), "failover, first read", loadLabel)
+                        .add(Report.Metric.MILLIS, outage.readNanos / 1e6);
                 cluster.restart(leaderIndex);
             }
         }
@@ -110,14 +108,15 @@ public final class FailoverScenario {
                     throw new IOException("no leader was elected within " + TIMEOUT_SECONDS + " s");
                 }
                 for (int i = 0; i < ports.size(); i++) {
-Channel channel = survivorConnections.channelFor(i);
-Rpcs.callAsync(channel, Rpcs.PUT, PUT_REQUEST).thenRun(() -> firstPutNanos.complete(System.nanoTime() - start));
-Rpcs.callAsync(channel, Rpcs.RANGE, RANGE_REQUEST).thenRun(() -> firstReadNanos.complete(System.nanoTime() - start));
+                    Channel channel = survivorConnections.channelFor(i);
+                    Rpcs.callAsync(channel, Rpcs.PUT, PUT_REQUEST)
+                            .thenRun(() -> firstPutNanos.complete(System.nanoTime() - start));
+                    Rpcs.callAsync(channel, Rpcs.RANGE, RANGE_REQUEST)
+                            .thenRun(() -> firstReadNanos.complete(System.nanoTime() - start));
                 }
                 Sleep.millis(PROBE_INTERVAL_MILLIS);
             }
             return new Outage(firstPutNanos.join(), firstReadNanos.join());
         }
     }
-
 }

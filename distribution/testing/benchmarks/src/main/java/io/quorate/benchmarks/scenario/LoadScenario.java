@@ -15,32 +15,53 @@ import io.quorate.benchmarks.workload.Workload;
 
 import java.io.IOException;
 
-/** Measures the throughput and latency of every workload with every load profile, sequentially against the same cluster. */
+/**
+ * Measures the throughput and latency of every workload with every load profile, sequentially
+ * against the same cluster.
+ */
 public final class LoadScenario {
     private static final int POPULATE_CONCURRENCY = 256;
 
     private LoadScenario() {}
 
-    public static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report) throws IOException {
+    public static void measure(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+            throws IOException {
         try (ServerCluster cluster = ServerCluster.plaintext(options, server)) {
             for (LoadProfile profile : options.profiles()) {
-                try (GrpcConnections connections = cluster.connect(options.target(), profile.connections())) {
-                    // Populate first, so that reads find their keys regardless of the order of the workloads.
-                    Rpcs.callAll(connections, Rpcs.PUT, profile.keys(), POPULATE_CONCURRENCY, i -> profile.put(i).toByteArray());
+                try (GrpcConnections connections =
+                        cluster.connect(options.target(), profile.connections())) {
+                    // Populate first, so that reads find their keys regardless of the order of the
+                    // workloads.
+                    Rpcs.callAll(
+                            connections,
+                            Rpcs.PUT,
+                            profile.keys(),
+                            POPULATE_CONCURRENCY,
+                            i -> profile.put(i).toByteArray());
                     for (Workload workload : options.workloads()) {
                         var load = new LoadGenerator(workload, profile, connections);
                         load.runFor(options.warmUp());
-                        var results = report.resultsOf(server.name(), workload.label(), profile.displayName());
+                        var results =
+                                report.resultsOf(
+                                        server.name(), workload.label(), profile.displayName());
                         measureWindow(options, cluster, profile, load, results);
                     }
                 }
             }
-            report.resultsOf(server.name(), "all", "").addBytes(Metric.PEAK_RSS, cluster.sum(ProcessStats::peakResidentBytes));
+            report.resultsOf(server.name(), "all", "")
+                    .addBytes(Metric.PEAK_RSS, cluster.sum(ProcessStats::peakResidentBytes));
         }
     }
 
     /** Measures a running load, and stops it. */
-    private static void measureWindow(BenchmarkOptions options, ServerCluster cluster, LoadProfile profile, LoadGenerator load, Report.Results results) throws IOException {
+    private static void measureWindow(
+            BenchmarkOptions options,
+            ServerCluster cluster,
+            LoadProfile profile,
+            LoadGenerator load,
+            Report.Results results)
+            throws IOException {
         DiskCounters disk = cluster.diskCounters();
         long cpuNanos = cluster.sum(ProcessStats::cpuNanos);
         long start = System.nanoTime();

@@ -1,6 +1,5 @@
 package io.quorate.benchmarks.scenario;
 
-import io.quorate.benchmarks.report.Report.Metric;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Channel;
@@ -22,6 +21,7 @@ import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.process.MemorySampler;
 import io.quorate.benchmarks.process.ServerCluster;
 import io.quorate.benchmarks.report.Report;
+import io.quorate.benchmarks.report.Report.Metric;
 import io.quorate.benchmarks.timing.Sleep;
 import io.quorate.benchmarks.workload.PrefixData;
 
@@ -97,7 +97,8 @@ public final class OverloadScenario {
         this.endNanos = endNanos;
     }
 
-    public static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    public static void measure(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         String name = server.name();
         try (ServerCluster cluster = ServerCluster.plaintext(options, server);
@@ -115,38 +116,40 @@ public final class OverloadScenario {
                                 connections,
                                 System.nanoTime() + options.duration().toNanos());
                 scenario.run();
-scenario.countsByWorkload.forEach((workload, counts) -> {
- Report.Results results = report.resultsOf(name, workload, "");
- results.add(Metric.COMPLETED, counts.completed.get());
- results.add(Metric.FAILED, counts.failed.get());
-});
-report.resultsOf(name, "lease renewal", "").add(Metric.MAX, scenario.slowestRenewalNanos.get() / 1e3);
-Report.Results overload = report.resultsOf(name, "overload", "");
-memory.addTo(overload);
-overload.addBytes(Metric.PEAK_IN_USE, scenario.peakBytesInUse.get());
-overload.addBytes(Metric.PEAK_ON_DISK, scenario.peakBytesOnDisk.get());
-if (cluster.allAlive()) {
- StatusResponse status = Rpcs.status(channel);
- requireNoSpaceAlarmAbsent(status);
- overload.add(Metric.LOST_LEASES, scenario.lostLeases.size());
- overload.add(Metric.ELECTIONS, status.getRaftTerm() - term);
-}
-}
-measureRestart(cluster, memory, report.resultsOf(name, "restart", ""));
-}
-}
+                scenario.countsByWorkload.forEach((workload, counts) -> {
+                    Report.Results results = report.resultsOf(name, workload, "");
+                    results.add(Metric.COMPLETED, counts.completed.get());
+                    results.add(Metric.FAILED, counts.failed.get());
+                });
+                report.resultsOf(name, "lease renewal", "")
+                        .add(Metric.MAX, scenario.slowestRenewalNanos.get() / 1e3);
+                Report.Results overload = report.resultsOf(name, "overload", "");
+                memory.addTo(overload);
+                overload.addBytes(Metric.PEAK_IN_USE, scenario.peakBytesInUse.get());
+                overload.addBytes(Metric.PEAK_ON_DISK, scenario.peakBytesOnDisk.get());
+                if (cluster.allAlive()) {
+                    StatusResponse status = Rpcs.status(channel);
+                    requireNoSpaceAlarmAbsent(status);
+                    overload.add(Metric.LOST_LEASES, scenario.lostLeases.size());
+                    overload.add(Metric.ELECTIONS, status.getRaftTerm() - term);
+                }
+            }
+            measureRestart(cluster, memory, report.resultsOf(name, "restart", ""));
+        }
+    }
 
-/** Kills all members and starts them again. */
-private static void measureRestart(ServerCluster cluster, MemorySampler memory, Report.Results results) {
- long start = System.nanoTime();
- try {
-  cluster.killAndRestartAll();
-  results.add(Metric.MILLIS, (System.nanoTime() - start) / 1e6);
- } catch (IOException e) {
-  System.err.println(e.getMessage());
- }
- memory.addTo(results);
-}
+    /** Kills all members and starts them again. */
+    private static void measureRestart(
+            ServerCluster cluster, MemorySampler memory, Report.Results results) {
+        long start = System.nanoTime();
+        try {
+            cluster.killAndRestartAll();
+            results.add(Metric.MILLIS, (System.nanoTime() - start) / 1e6);
+        } catch (IOException e) {
+            System.err.println(e.getMessage());
+        }
+        memory.addTo(results);
+    }
 
     /** Nothing disarms an alarm, so the final status shows any that was raised. */
     private static void requireNoSpaceAlarmAbsent(StatusResponse status) throws IOException {

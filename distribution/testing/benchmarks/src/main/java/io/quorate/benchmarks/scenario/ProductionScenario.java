@@ -1,9 +1,9 @@
 package io.quorate.benchmarks.scenario;
 
-import io.quorate.benchmarks.process.ProcessStats;
 import io.quorate.benchmarks.client.LoadProfile;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.process.Commands;
+import io.quorate.benchmarks.process.ProcessStats;
 import io.quorate.benchmarks.process.SelfSignedCertificate;
 import io.quorate.benchmarks.process.ServerCluster;
 import io.quorate.benchmarks.process.ServerProcess;
@@ -33,7 +33,8 @@ public final class ProductionScenario {
 
     private ProductionScenario() {}
 
-    public static void measure(BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
+    public static void measure(
+            BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
         Path program = buildClient();
         Path directory = Files.createTempDirectory(options.directory(), "benchmark-");
@@ -57,9 +58,13 @@ public final class ProductionScenario {
                 } finally {
                     client.destroyForcibly();
                 }
-Report.Results perMember = report.resultsOf(server.name(), "per member", load);
-perMember.addBytes(Metric.PEAK_RSS, cluster.sum(ProcessStats::peakResidentBytes) / cluster.size());
-perMember.addBytes(Metric.DISK_WRITES, cluster.sum(ProcessStats::writtenBytes) / cluster.size());
+                Report.Results perMember = report.resultsOf(server.name(), "per member", load);
+                perMember.addBytes(
+                        Metric.PEAK_RSS,
+                        cluster.sum(ProcessStats::peakResidentBytes) / cluster.size());
+                perMember.addBytes(
+                        Metric.DISK_WRITES,
+                        cluster.sum(ProcessStats::writtenBytes) / cluster.size());
             }
         } finally {
             ServerProcess.deleteRecursively(directory);

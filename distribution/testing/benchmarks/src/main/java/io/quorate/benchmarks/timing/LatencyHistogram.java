@@ -1,6 +1,7 @@
 package io.quorate.benchmarks.timing;
 
 import org.HdrHistogram.Histogram;
+
 /**
  * Latencies in nanoseconds: an HdrHistogram with a precision of 1 percent, and the exact maximum.
  * Not thread-safe; each thread records into its own histogram, and they are merged afterwards.
@@ -8,8 +9,7 @@ import org.HdrHistogram.Histogram;
 public final class LatencyHistogram {
     private static final int SIGNIFICANT_DIGITS = 2;
 
-    private final Histogram values =
-            new Histogram(SIGNIFICANT_DIGITS);
+    private final Histogram values = new Histogram(SIGNIFICANT_DIGITS);
     private long max;
 
     /** Records a latency, which must not be negative. */

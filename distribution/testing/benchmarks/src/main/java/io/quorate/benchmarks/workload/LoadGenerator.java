@@ -1,36 +1,30 @@
 package io.quorate.benchmarks.workload;
 
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
-import java.io.IOException;
-import java.time.Duration;
-import java.util.SplittableRandom;
-import io.grpc.MethodDescriptor;
-import static java.util.Objects.requireNonNull;
-
 import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-
 import io.quorate.benchmarks.client.GrpcConnections;
 import io.quorate.benchmarks.client.LoadProfile;
 import io.quorate.benchmarks.timing.LatencyHistogram;
 import io.quorate.benchmarks.timing.OpenLoopSchedule;
 import io.quorate.benchmarks.timing.Sleep;
 
-import org.jspecify.annotations.Nullable;
-
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -41,12 +35,12 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>In a closed loop, a client sends its next request from the response callback, so the
  * connections' readers are the only client threads. A stalled server then receives fewer requests,
- * which hides latency (coordinated omission); {@link LatencyHistogram#correctedForCoordinatedOmission}
- * compensates for that.
+ * which hides latency (coordinated omission); {@link
+ * LatencyHistogram#correctedForCoordinatedOmission} compensates for that.
  *
  * <p>In an open loop, requests are scheduled at a fixed rate regardless of the server. A request
  * waits if no client is idle, and its latency is measured from its scheduled time. Requests still
- * waiting at the end are recorded with the time they have waited. 
+ * waiting at the end are recorded with the time they have waited.
  */
 public final class LoadGenerator {
     private static final int DRAIN_TIMEOUT_SECONDS = 60;
@@ -58,7 +52,7 @@ public final class LoadGenerator {
             CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS);
 
     private final MethodDescriptor<byte[], byte[]> method;
-private final List<byte[]> requests;
+    private final List<byte[]> requests;
     private final double rate;
     private final CompletableFuture<Void> failed = new CompletableFuture<>();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -71,11 +65,13 @@ private final List<byte[]> requests;
     private final Deque<Long> backlog = new ArrayDeque<>();
 
     /**
- * One histogram per connection, whose callbacks run sequentially on its reader thread. One per client would take 60 MB for 1,000 clients and slow down garbage collection in the load generator. Each is guarded by itself.
- */
-private final Map<Channel, LatencyHistogram> latenciesByChannel = new IdentityHashMap<>();
+     * One histogram per connection, whose callbacks run sequentially on its reader thread. One per
+     * client would take 60 MB for 1,000 clients and slow down garbage collection in the load
+     * generator. Each is guarded by itself.
+     */
+    private final Map<Channel, LatencyHistogram> latenciesByChannel = new IdentityHashMap<>();
 
-private volatile Phase phase = Phase.WARM_UP;
+    private volatile Phase phase = Phase.WARM_UP;
 
     private enum Phase {
         WARM_UP,
@@ -83,13 +79,15 @@ private volatile Phase phase = Phase.WARM_UP;
         STOP
     }
 
-/** Starts generating load in the warm-up phase. */
-public LoadGenerator(Workload workload, LoadProfile profile, GrpcConnections connections) {
- method = workload.method();
- requests = workload.requests(profile);
- rate = profile.rate();
- List<Client> clients = new ArrayList<>();
- for (int i = 0; i < profile.clients(); i++) clients.add(new Client(i, connections.channelFor(i)));
+    /** Starts generating load in the warm-up phase. */
+    public LoadGenerator(Workload workload, LoadProfile profile, GrpcConnections connections) {
+        method = workload.method();
+        requests = workload.requests(profile);
+        rate = profile.rate();
+        List<Client> clients = new ArrayList<>();
+        for (int i = 0; i < profile.clients(); i++) {
+            clients.add(new Client(i, connections.channelFor(i)));
+        }
         if (rate == 0) {
             inFlight.set(clients.size());
             clients.forEach(client -> client.send(System.nanoTime()));
@@ -117,32 +115,36 @@ public LoadGenerator(Workload workload, LoadProfile profile, GrpcConnections con
         decrementInFlight();
     }
 
-/**
- * Lets the load run for the given time.
- *
- * @throws IOException as soon as a request fails
- */
-public void runFor(Duration duration) throws IOException {
- try {
-  failed.get(duration.toNanos(), TimeUnit.NANOSECONDS);
- } catch (TimeoutException expected) {
-  // The time elapsed without a failure.
- } catch (ExecutionException | InterruptedException e) {
-  throw new IOException("a request failed: " + e.getMessage(), e);
- }
-}
+    /**
+     * Lets the load run for the given time.
+     *
+     * @throws IOException as soon as a request fails
+     */
+    public void runFor(Duration duration) throws IOException {
+        try {
+            failed.get(duration.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException expected) {
+            // The time elapsed without a failure.
+        } catch (ExecutionException | InterruptedException e) {
+            throw new IOException("a request failed: " + e.getMessage(), e);
+        }
+    }
 
-/** Starts the measurement window. */
-public void startMeasuring() { phase = Phase.MEASURE; }
+    /** Starts the measurement window. */
+    public void startMeasuring() {
+        phase = Phase.MEASURE;
+    }
 
     /** Ends the measurement window, stops sending, and returns the recorded latencies. */
-public LatencyHistogram stopMeasuring() {
+    public LatencyHistogram stopMeasuring() {
         phase = Phase.STOP;
         long now = System.nanoTime();
-LatencyHistogram merged = new LatencyHistogram();
-for (LatencyHistogram latencies : latenciesByChannel.values()) {
- synchronized (latencies) { merged.add(latencies); }
-}
+        LatencyHistogram merged = new LatencyHistogram();
+        for (LatencyHistogram latencies : latenciesByChannel.values()) {
+            synchronized (latencies) {
+                merged.add(latencies);
+            }
+        }
         synchronized (idleClients) {
             for (long dueNanos : backlog) merged.record(Math.max(0, now - dueNanos));
         }
@@ -150,12 +152,12 @@ for (LatencyHistogram latencies : latenciesByChannel.values()) {
     }
 
     /** Returns the number of requests that the server rejected in the measurement window. */
-public long rejectedCount() {
+    public long rejectedCount() {
         return rejectedCount.get();
     }
 
     /** Waits until no request is in flight. Call it after {@link #stopMeasuring()}. */
-public void drain() {
+    public void drain() {
         drained.orTimeout(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }
 
@@ -165,24 +167,25 @@ public void drain() {
 
     private final class Client implements StreamObserver<byte[]> {
         private final Channel channel;
-private final SplittableRandom random;
-private final LatencyHistogram latencies;
-private long dueNanos;
+        private final SplittableRandom random;
+        private final LatencyHistogram latencies;
+        private long dueNanos;
 
-Client(int index, Channel channel) {
- this.channel = channel;
- random = new SplittableRandom(index);
- latencies = latenciesByChannel.computeIfAbsent(channel, _ -> new LatencyHistogram());
-}
+        Client(int index, Channel channel) {
+            this.channel = channel;
+            random = new SplittableRandom(index);
+            latencies = latenciesByChannel.computeIfAbsent(channel, _ -> new LatencyHistogram());
+        }
 
-void send(long dueNanos) {
- this.dueNanos = dueNanos;
- byte[] request = requests.get(random.nextInt(requests.size()));
- ClientCalls.asyncUnaryCall(channel.newCall(method, GrpcConnections.ON_READER_THREAD), request, this);
-}
+        void send(long dueNanos) {
+            this.dueNanos = dueNanos;
+            byte[] request = requests.get(random.nextInt(requests.size()));
+            ClientCalls.asyncUnaryCall(
+                    channel.newCall(method, GrpcConnections.ON_READER_THREAD), request, this);
+        }
 
-@Override
-public void onNext(byte[] response) {}
+        @Override
+        public void onNext(byte[] response) {}
 
         @Override
         public void onError(Throwable cause) {
@@ -198,8 +201,10 @@ public void onNext(byte[] response) {}
         @Override
         public void onCompleted() {
             if (phase == Phase.MEASURE) {
-synchronized (latencies) { latencies.record(Math.max(0, System.nanoTime() - dueNanos)); }
-}
+                synchronized (latencies) {
+                    latencies.record(Math.max(0, System.nanoTime() - dueNanos));
+                }
+            }
             sendNextOrStop();
         }
 

@@ -10,7 +10,6 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.benchmarks.client.GrpcConnections;
-
 import io.quorate.benchmarks.client.Rpcs;
 
 import java.util.HexFormat;

@@ -84,5 +84,4 @@ final class BenchmarkOptionsTest {
         Exception thrown = assertThrows(IllegalArgumentException.class, () -> parse(line.trim()));
         assertTrue(thrown.getMessage().contains(message), thrown.getMessage());
     }
-
 }

@@ -1,17 +1,14 @@
 package io.quorate.benchmarks.report;
 
-import io.quorate.api.common.JsonReader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.JsonReader;
 import io.quorate.benchmarks.process.DiskCounters;
 import io.quorate.benchmarks.timing.OpenLoopSchedule;
 
 import org.junit.jupiter.api.Test;
 
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
@@ -20,8 +17,10 @@ final class ReportTest {
     void ratiosAreComputedPerRound() {
         Report report = new Report(List.of("quorate", "etcd"));
         for (double[] round : new double[][] {{10, 5}, {30, 10}, {4, 4}}) {
-            report.resultsOf("quorate", "put", "1 client").add(Report.Metric.REQUESTS_PER_SECOND, round[0]);
-            report.resultsOf("etcd", "put", "1 client").add(Report.Metric.REQUESTS_PER_SECOND, round[1]);
+            report.resultsOf("quorate", "put", "1 client")
+                    .add(Report.Metric.REQUESTS_PER_SECOND, round[0]);
+            report.resultsOf("etcd", "put", "1 client")
+                    .add(Report.Metric.REQUESTS_PER_SECOND, round[1]);
         }
         String row = report.toTextTable().lines().skip(1).findFirst().orElseThrow();
         assertTrue(row.startsWith("put, 1 client"), row);
@@ -30,15 +29,27 @@ final class ReportTest {
     }
 
     @Test
-void jsonHoldsMetadataAndValuesOfEveryRound() {
- Report report = new Report(List.of("quorate"));
- report.resultsOf("quorate", "put", "1 client").addBytes(Report.Metric.RSS, 1 << 19);
- report.resultsOf("quorate", "put", "1 client").addBytes(Report.Metric.RSS, 10 << 20);
- var row = Map.of("operation", "put", "load", "1 client", "metric", "RSS MiB", "values", Map.of("quorate", List.of(0.5, 10.0)));
- assertEquals(Map.of("command", "load", "results", List.of(row)), JsonReader.parse(report.json(Map.of("command", "load"))));
-}
+    void jsonHoldsMetadataAndValuesOfEveryRound() {
+        Report report = new Report(List.of("quorate"));
+        report.resultsOf("quorate", "put", "1 client").addBytes(Report.Metric.RSS, 1 << 19);
+        report.resultsOf("quorate", "put", "1 client").addBytes(Report.Metric.RSS, 10 << 20);
+        var row =
+                Map.of(
+                        "operation",
+                        "put",
+                        "load",
+                        "1 client",
+                        "metric",
+                        "RSS MiB",
+                        "values",
+                        Map.of("quorate", List.of(0.5, 10.0)));
+        assertEquals(
+                Map.of("command", "load", "results", List.of(row)),
+                JsonReader.parse(report.json(Map.of("command", "load"))));
+    }
 
-@Test void zeroDivisorYieldsNoRatio() {
+    @Test
+    void zeroDivisorYieldsNoRatio() {
         Report report = new Report(List.of("quorate", "etcd"));
         report.resultsOf("quorate", "range", "").add(Report.Metric.LOG_SYNCS, 1);
         report.resultsOf("etcd", "range", "").add(Report.Metric.LOG_SYNCS, 0);
@@ -50,13 +61,13 @@ void jsonHoldsMetadataAndValuesOfEveryRound() {
     void fsyncCountsAreParsedFromMetrics() {
         DiskCounters counters =
                 DiskCounters.fromMetrics(
-                        String.join("\n",
-                                        "# TYPE etcd_disk_wal_fsync_duration_seconds histogram",
-                                        "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"}"
-                                                + " 3",
-                                        "etcd_disk_wal_fsync_duration_seconds_sum 0.25",
-                                        "etcd_disk_wal_fsync_duration_seconds_count 1.2e+06",
-                                        "etcd_debugging_disk_backend_commit_write_duration_seconds_count 7"));
+                        String.join(
+                                "\n",
+                                "# TYPE etcd_disk_wal_fsync_duration_seconds histogram",
+                                "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"}" + " 3",
+                                "etcd_disk_wal_fsync_duration_seconds_sum 0.25",
+                                "etcd_disk_wal_fsync_duration_seconds_count 1.2e+06",
+                                "etcd_debugging_disk_backend_commit_write_duration_seconds_count 7"));
         assertEquals(new DiskCounters(1_200_000, 7), counters);
         assertEquals(new DiskCounters(0, 0), counters.since(counters));
     }
@@ -68,5 +79,4 @@ void jsonHoldsMetadataAndValuesOfEveryRound() {
         assertEquals(1_000 + 333_333_333, schedule.dueNanos(1));
         assertEquals(1_000 + 1_000_000_000_000L, schedule.dueNanos(3_000));
     }
-
 }

@@ -2,8 +2,8 @@ package io.quorate.engine.backup.capture;
 
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.BackupPosition;
+import io.quorate.engine.backup.catalog.History;
 
 import org.jspecify.annotations.Nullable;
 
@@ -64,8 +64,10 @@ final class BackupStatus {
     void update(HistoryMatch match) {
         switch (match) {
             case HistoryMatch.None _ -> onNoHistory();
-            case HistoryMatch.Verified(HistoryEnd head, LogFingerprint anchor) -> onStored(head, anchor);
-            case HistoryMatch.Encrypted(HistoryEnd head, LogFingerprint anchor) -> onStored(head, anchor);
+            case HistoryMatch.Verified(HistoryEnd head, LogFingerprint anchor) ->
+                    onStored(head, anchor);
+            case HistoryMatch.Encrypted(HistoryEnd head, LogFingerprint anchor) ->
+                    onStored(head, anchor);
             case HistoryMatch.Unverified unverified -> {
                 // Most likely this member is just behind. It reports no lag for what it has, but
                 // keeps the entries and their times until it is sure.

@@ -91,7 +91,8 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
     /** Starts uploading the data of a node, whose log is given separately. Call this once. */
     public void start(Node node, RaftLog log) {
         var context =
-                new CaptureContext(System::nanoTime, wallClock, new SecureRandom(), threads, failures);
+                new CaptureContext(
+                        System::nanoTime, wallClock, new SecureRandom(), threads, failures);
         var uploader =
                 new Uploader(
                         new NodeSource(node, log),

@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Finds the {@link HistoryEnd} of a history, normally with three short listings. Not thread-safe. */
+/**
+ * Finds the {@link HistoryEnd} of a history, normally with three short listings. Not thread-safe.
+ */
 final class HistoryEndReader {
     private final Catalog catalog;
 

@@ -3,9 +3,9 @@ package io.quorate.engine.backup.capture;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.LogPoint;
 
@@ -62,7 +62,8 @@ final class HistoryMatcher {
 
     /** Updates a match. Lists only its own history, as long as that still matches. */
     HistoryMatch update(HistoryMatch previous) throws IOException {
-        if (previous instanceof HistoryMatch.Found found && !(found instanceof HistoryMatch.Unverified)) {
+        if (previous instanceof HistoryMatch.Found found
+                && !(found instanceof HistoryMatch.Unverified)) {
             HistoryMatch match = match(found.head().history());
             if (isConclusive(match)) return match;
         }
@@ -103,7 +104,8 @@ final class HistoryMatcher {
     private boolean isConclusive(HistoryMatch match) {
         return switch (match) {
             case HistoryMatch.None _ -> false;
-            case HistoryMatch.Unverified(HistoryEnd head, var _) -> head.index() > appliedIndex.getAsLong();
+            case HistoryMatch.Unverified(HistoryEnd head, var _) ->
+                    head.index() > appliedIndex.getAsLong();
             case HistoryMatch.Found _ -> true;
         };
     }

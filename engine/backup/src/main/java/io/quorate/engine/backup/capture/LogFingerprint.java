@@ -40,6 +40,7 @@ record LogFingerprint(long index, long fingerprint, long digest) {
     }
 
     private static LogFingerprint of(LogEntry request) {
-        return new LogFingerprint(request.index(), LogPoint.fingerprint(request), LogPoint.digest(request));
+        return new LogFingerprint(
+                request.index(), LogPoint.fingerprint(request), LogPoint.digest(request));
     }
 }

@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicReference;
  * Detects that objects needed to restore the latest revision have disappeared from the store. It
  * only lists objects, so it does not detect corruption. Not thread-safe.
  *
- * <p>A {@link HistoryEndReader} notices a missing snapshot, but lists only the end of the log. This class
- * scans the rest in the background. A missing segment makes the snapshot before it unusable, which
- * causes the uploader to take a new one.
+ * <p>A {@link HistoryEndReader} notices a missing snapshot, but lists only the end of the log. This
+ * class scans the rest in the background. A missing segment makes the snapshot before it unusable,
+ * which causes the uploader to take a new one.
  */
 final class LossDetector {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.backup");
@@ -48,7 +48,8 @@ final class LossDetector {
     /** The last snapshot from which this member's log was seen to be restorable. */
     private Optional<Generation> lastUsable = Optional.empty();
 
-    LossDetector(Catalog catalog, HistoryEndReader heads, BackupStatus status, CaptureContext context) {
+    LossDetector(
+            Catalog catalog, HistoryEndReader heads, BackupStatus status, CaptureContext context) {
         this.catalog = catalog;
         this.heads = heads;
         this.status = status;
@@ -106,7 +107,9 @@ final class LossDetector {
     /** Reports a gap if a listing shows that the backup is no longer restorable as it was. */
     void onListed(HistoryMatch match) throws IOException {
         Optional<Generation> usable =
-                match instanceof HistoryMatch.Found found ? found.head().snapshot() : Optional.empty();
+                match instanceof HistoryMatch.Found found
+                        ? found.head().snapshot()
+                        : Optional.empty();
         boolean isSameHistory =
                 usable.map(Generation::history).equals(lastUsable.map(Generation::history));
         if (!isSameHistory && lastUsable.isPresent()) {

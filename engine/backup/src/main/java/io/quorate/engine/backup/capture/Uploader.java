@@ -4,12 +4,12 @@ import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.Generation.Origin;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.SegmentName;
-import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupWriter;
 import io.quorate.engine.backup.format.LogPoint;
@@ -29,8 +29,8 @@ import java.util.Optional;
  * Keeps the backup store up to date with one member's log. A deterministic state machine that is
  * driven by {@link #step}, from one thread.
  *
- * <p>Every member runs one. Each step derives a task from the member's {@link HistoryMatch} with the
- * store, and performs it if no other member has made progress for the task's delay:
+ * <p>Every member runs one. Each step derives a task from the member's {@link HistoryMatch} with
+ * the store, and performs it if no other member has made progress for the task's delay:
  *
  * <pre>
  * match       condition                        task                 delay on the leader
@@ -151,8 +151,7 @@ final class Uploader {
                 new HistoryMatcher(
                         catalog, heads, source, times::appliedIndex, self, writer.encrypts());
         this.lossDetector = new LossDetector(catalog, heads, status, context);
-        this.schedule =
-                new SnapshotSchedule(policy.snapshotInterval(), context, self.memberId());
+        this.schedule = new SnapshotSchedule(policy.snapshotInterval(), context, self.memberId());
         this.snapshotJob = new BackgroundJob(context);
         this.retentionJob = new BackgroundJob(context);
         this.waiting = newStopwatch();
@@ -407,17 +406,23 @@ final class Uploader {
 
     /** Creates a generation in the store. From then on it receives the log, snapshot or not. */
     private Generation createGeneration(
-            Optional<HistoryEnd> previous, Origin origin, BackupSource.Snapshot snapshot, LogFingerprint anchor)
+            Optional<HistoryEnd> previous,
+            Origin origin,
+            BackupSource.Snapshot snapshot,
+            LogFingerprint anchor)
             throws IOException {
         long index = snapshot.position().index();
         Instant time = snapshotTime(previous, index);
-        var stamp = new BackupPosition(index, snapshot.revision(), time, anchor.fingerprint(), self);
+        var stamp =
+                new BackupPosition(index, snapshot.revision(), time, anchor.fingerprint(), self);
         History history = previous.map(HistoryEnd::history).orElseGet(this::newHistory);
         var generation = new Generation(history, stamp, origin);
         writer.writeStart(generation);
         onGenerationStarted(generation);
         Optional<Generation> usableSnapshot =
-                origin == Origin.CONTINUATION ? previous.flatMap(HistoryEnd::snapshot) : Optional.empty();
+                origin == Origin.CONTINUATION
+                        ? previous.flatMap(HistoryEnd::snapshot)
+                        : Optional.empty();
         onUploaded(new HistoryEnd(generation, usableSnapshot, 0, List.of()), anchor);
         return generation;
     }

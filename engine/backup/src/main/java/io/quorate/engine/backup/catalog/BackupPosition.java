@@ -16,7 +16,8 @@ import java.time.Instant;
  *     revealing any data; 0 if unknown
  * @param writer who uploaded the object
  */
-public record BackupPosition(long index, long revision, Instant time, long fingerprint, WriterId writer) {
+public record BackupPosition(
+        long index, long revision, Instant time, long fingerprint, WriterId writer) {
     static final String PATTERN =
             DECIMAL + "-r" + DECIMAL + "-t" + DECIMAL + "-" + HEX + "-" + WriterId.PATTERN;
 
@@ -25,7 +26,8 @@ public record BackupPosition(long index, long revision, Instant time, long finge
     }
 
     static BackupPosition parse(NameFields.Fields in) {
-        return new BackupPosition(in.decimal(), in.decimal(), in.time(), in.hex(), WriterId.parse(in));
+        return new BackupPosition(
+                in.decimal(), in.decimal(), in.time(), in.hex(), WriterId.parse(in));
     }
 
     @Override

@@ -44,7 +44,8 @@ public record History(Instant created, long clusterId, long nonce, boolean encry
 
     /** Returns the directory in the store. */
     public String path() {
-        return String.join("-", Long.toString(created.toEpochMilli()), NameFields.hex(clusterId), id())
+        return String.join(
+                        "-", Long.toString(created.toEpochMilli()), NameFields.hex(clusterId), id())
                 + (encrypted ? "-encrypted" : "");
     }
 }

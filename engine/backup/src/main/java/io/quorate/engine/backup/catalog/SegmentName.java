@@ -16,7 +16,8 @@ public record SegmentName(LogDirectory directory, long firstIndex, BackupPositio
             Comparator.comparingLong(SegmentName::firstIndex)
                     .thenComparingLong(SegmentName::lastIndex);
 
-    private static final Pattern NAME = Pattern.compile(NameFields.DECIMAL + "-" + BackupPosition.PATTERN);
+    private static final Pattern NAME =
+            Pattern.compile(NameFields.DECIMAL + "-" + BackupPosition.PATTERN);
 
     static Optional<SegmentName> parse(LogDirectory directory, String name) {
         return NameFields.parse(

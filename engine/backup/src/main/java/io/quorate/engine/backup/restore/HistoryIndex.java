@@ -1,12 +1,12 @@
 package io.quorate.engine.backup.restore;
 
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Catalog.ListedSegment;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
 import io.quorate.engine.backup.catalog.LogDirectory;
 import io.quorate.engine.backup.catalog.ManifestName;
-import io.quorate.engine.backup.catalog.BackupPosition;
 
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package io.quorate.engine.backup.capture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,8 @@ class RetentionTest {
 
     private void addHourly(int first, int last) {
         for (int hour = first; hour <= last; hour++) {
-            var stamp = new BackupPosition(generations.size(), 1, time(hour), 0, new WriterId(1, 1));
+            var stamp =
+                    new BackupPosition(generations.size(), 1, time(hour), 0, new WriterId(1, 1));
             var history = new History(time(0), 1, 1, false);
             generations.add(new Generation(history, stamp, Generation.Origin.CONTINUATION));
         }

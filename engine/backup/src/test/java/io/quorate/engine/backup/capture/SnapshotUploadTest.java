@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.History;
-import io.quorate.engine.backup.catalog.BackupPosition;
 import io.quorate.engine.backup.catalog.WriterId;
 import io.quorate.engine.backup.format.BackupWriter;
 
@@ -50,7 +50,8 @@ class SnapshotUploadTest {
 
         IOException failure =
                 assertThrows(
-                        IOException.class, () -> upload.run(member.openSnapshot(), LogFingerprint.UNKNOWN));
+                        IOException.class,
+                        () -> upload.run(member.openSnapshot(), LogFingerprint.UNKNOWN));
 
         assertTrue(failure.getMessage().startsWith("abandoned a snapshot"));
         assertEquals(Duration.ofMinutes(5).toNanos(), nanos);

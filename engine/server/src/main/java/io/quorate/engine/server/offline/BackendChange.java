@@ -121,7 +121,8 @@ public final class BackendChange {
 
     private void copy(RaftLog log, Path directory) {
         StoragePlugin plugin = stores.requireDurablePlugin(Part.LOG);
-        var progress = new ProgressLog("converting Raft log", 2 * (log.lastIndex() - log.baseIndex()));
+        var progress =
+                new ProgressLog("converting Raft log", 2 * (log.lastIndex() - log.baseIndex()));
         StorageMigration.copyAndVerify(
                 log, () -> stores.openLog(plugin, directory), progress::advance);
     }

@@ -14,10 +14,16 @@ record LogChunks(RaftLog log, long afterIndex) implements Iterable<List<LogEntry
 
     @Override
     public Iterator<List<LogEntry>> iterator() {
-        return Stream.iterate(readAfter(afterIndex), chunk -> !chunk.isEmpty(), chunk -> readAfter(chunk.getLast().index())).iterator();
+        return Stream.iterate(
+                        readAfter(afterIndex),
+                        chunk -> !chunk.isEmpty(),
+                        chunk -> readAfter(chunk.getLast().index()))
+                .iterator();
     }
 
     private List<LogEntry> readAfter(long index) {
-        return index < log.lastIndex() ? log.read(index + 1, log.lastIndex() + 1, CHUNK_BYTES) : List.of();
+        return index < log.lastIndex()
+                ? log.read(index + 1, log.lastIndex() + 1, CHUNK_BYTES)
+                : List.of();
     }
 }

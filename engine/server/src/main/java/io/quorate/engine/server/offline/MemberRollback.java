@@ -40,7 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 
 /**
  * Converts the data directory of a stopped member in place to the format of etcd 3.5 to 3.7.
@@ -205,7 +204,9 @@ public final class MemberRollback {
         BoltWriter database = EtcdSnapshotFormat.planDatabase(view);
         byte[] v2Store = new EtcdSnapshotFormat(databaseFile, MemoryBudget.ofMaxHeap()).data(view);
         long logBytes = 0;
-        for (List<LogEntry> chunk : new LogChunks(log, applied.index())) logBytes += sizeInWal(chunk);
+        for (List<LogEntry> chunk : new LogChunks(log, applied.index())) {
+            logBytes += sizeInWal(chunk);
+        }
         DiskSpace.require(
                 "the rollback",
                 Map.of(
@@ -265,5 +266,4 @@ public final class MemberRollback {
     private static long sizeInWal(List<LogEntry> entries) {
         return entries.stream().mapToLong(e -> e.data().length + ENTRY_OVERHEAD_BYTES).sum();
     }
-
 }

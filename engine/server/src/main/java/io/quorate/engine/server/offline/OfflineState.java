@@ -1,14 +1,11 @@
 package io.quorate.engine.server.offline;
 
-import java.util.function.Supplier;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.engine.server.storage.DataDirectory;
-import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StateStore;
@@ -21,8 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 
 /** The state store of a stopped member, opened with the plugin that wrote it. Not thread-safe. */
 public final class OfflineState implements AutoCloseable {
@@ -74,16 +70,17 @@ public final class OfflineState implements AutoCloseable {
                                                 + " from a snapshot"));
         StorageName name = StorageName.parse(marker.plugin());
         var storage = new ServerConfig.Storage(name.backend(), name.backend(), settings, plugins);
-PluginRegistry registry = PluginRegistry.load(plugins);
-StoragePlugin plugin = registry.findStoragePlugin(name, Part.STATE, storage);
-var stores = new OfflineStores(storage, registry);
-try {
- return new OfflineState(open(() -> stores.openState(plugin, directory), lockTimeout), stores);
-} catch (RuntimeException | Error e) {
- stores.close();
- throw e;
-}
-}
+        PluginRegistry registry = PluginRegistry.load(plugins);
+        StoragePlugin plugin = registry.findStoragePlugin(name, Part.STATE, storage);
+        var stores = new OfflineStores(storage, registry);
+        try {
+            return new OfflineState(
+                    open(() -> stores.openState(plugin, directory), lockTimeout), stores);
+        } catch (RuntimeException | Error e) {
+            stores.close();
+            throw e;
+        }
+    }
 
     private static StateStore open(Supplier<StateStore> opener, Duration timeout) {
         long start = System.nanoTime();
@@ -114,6 +111,10 @@ try {
 
     @Override
     public void close() {
-        try { store.close(); } finally { stores.closeAndWait(); }
+        try {
+            store.close();
+        } finally {
+            stores.closeAndWait();
+        }
     }
 }

@@ -105,9 +105,12 @@ final class OfflineStores implements AutoCloseable {
     }
 
     /** Closes this, and waits for the background tasks of the closed stores. */
-void closeAndWait() { backgroundExecutor.close(); }
+    void closeAndWait() {
+        backgroundExecutor.close();
+    }
 
-@Override public void close() {
+    @Override
+    public void close() {
         backgroundExecutor.shutdown();
     }
 }

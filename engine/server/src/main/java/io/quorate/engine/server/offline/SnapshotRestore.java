@@ -1,6 +1,5 @@
 package io.quorate.engine.server.offline;
 
-import java.util.stream.IntStream;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.server.ConfigException;
 import io.quorate.engine.formats.bbolt.BoltCursor;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Creates the data directory of a member of a new cluster from a snapshot file, with any storage
@@ -52,23 +52,23 @@ public final class SnapshotRestore {
     public static final String DEFAULT_CLUSTER = ServerConfig.Bootstrap.DEFAULT_CLUSTER;
 
     private final Request request;
-private final RestoredMember member;
+    private final RestoredMember member;
     private final BiConsumer<String, Map<String, Object>> log;
 
     private SnapshotRestore(Request request, BiConsumer<String, Map<String, Object>> log) {
         this.request = request;
-this.member = request.member();
+        this.member = request.member();
         this.log = log;
     }
 
     /**
-     * The restore parameters. 
+     * The restore parameters.
      *
      * @param snapshot a snapshot file, the data directory of a stopped etcd 2.3 to 3.4, or {@code
      *     member/snap/db} in that of a stopped Quorate member
      * @param skipHashCheck whether to ignore a missing or wrong digest
      */
-public record Request(Path snapshot, boolean skipHashCheck, RestoredMember member) {}
+    public record Request(Path snapshot, boolean skipHashCheck, RestoredMember member) {}
 
     /**
      * Runs the restore.
@@ -246,7 +246,9 @@ public record Request(Path snapshot, boolean skipHashCheck, RestoredMember membe
 
     /** Formats bytes as Go prints a byte slice. */
     private static String formatGoBytes(byte[] bytes) {
-return IntStream.range(0, bytes.length).mapToObj(i -> String.valueOf(bytes[i] & 0xFF))                .collect(Collectors.joining(" ", "[", "]"));
+        return IntStream.range(0, bytes.length)
+                .mapToObj(i -> String.valueOf(bytes[i] & 0xFF))
+                .collect(Collectors.joining(" ", "[", "]"));
     }
 
     private void logStep(String message) {
@@ -256,8 +258,10 @@ return IntStream.range(0, bytes.length).mapToObj(i -> String.valueOf(bytes[i] & 
                         "path",
                         request.snapshot,
                         "wal-dir",
-                        member.walDir().orElseGet(() -> ServerConfig.logDir(member.dataDir())), "data-dir",
+                        member.walDir().orElseGet(() -> ServerConfig.logDir(member.dataDir())),
+                        "data-dir",
                         member.dataDir(),
-                        "snap-dir", ServerConfig.stateDir(member.dataDir())));
+                        "snap-dir",
+                        ServerConfig.stateDir(member.dataDir())));
     }
 }

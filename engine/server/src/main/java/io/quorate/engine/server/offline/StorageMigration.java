@@ -1,16 +1,15 @@
 package io.quorate.engine.server.offline;
 
-import io.quorate.engine.formats.bbolt.BoltFile;
-import io.quorate.spi.storage.IoThread;
 import io.quorate.api.http.server.ConfigException;
+import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberDescriptor;
-import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StagedDataDirectory;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogPosition;
@@ -25,11 +24,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -45,7 +42,7 @@ import java.util.function.Supplier;
 public final class StorageMigration {
     private static final int KEYSPACE_COUNT = 256;
 
-private StorageMigration() {}
+    private StorageMigration() {}
 
     /**
      * The migration parameters.
@@ -80,25 +77,37 @@ private StorageMigration() {}
      */
     public static Result run(Request request) throws IOException {
         try (var stores = new OfflineStores(request.to)) {
-            return run(request, stores); } }
+            return run(request, stores);
+        }
+    }
 
-private static Result run(Request request, OfflineStores stores) throws IOException {
- StoragePlugin logPlugin = stores.requireDurablePlugin(Part.LOG);
- StoragePlugin statePlugin = stores.requireDurablePlugin(Part.STATE);
- stores.rejectUnselectedDecorator();
- // The source stays locked until the end, so that the old member cannot start.
- try (var target = StagedDataDirectory.acquire(request.into, Optional.empty());
-      var source = StoppedMember.open(stores, request.from, request.fromWalDir)) {
-  DataDirectory staged = target.begin();
-  Digest log = copyAndVerify(source.log(), () -> stores.openLog(logPlugin, staged.logDir()), _ -> {});
-  Digest state = copyAndVerify(source.state(), () -> stores.openState(statePlugin, staged.stateDir()), _ -> {});
-  Optional<MemberDescriptor> descriptor = MemberDescriptor.read(source.layout());
-  if (descriptor.isPresent()) { target.describe(MemberDescriptor.of(request.to, descriptor.get().transport())); }
-  target.inheritIdentity(source.layout());
-  target.commit();
-  return new Result(state.count, log.count, state.hex, log.hex);
- }
-}
+    private static Result run(Request request, OfflineStores stores) throws IOException {
+        StoragePlugin logPlugin = stores.requireDurablePlugin(Part.LOG);
+        StoragePlugin statePlugin = stores.requireDurablePlugin(Part.STATE);
+        stores.rejectUnselectedDecorator();
+        // The source stays locked until the end, so that the old member cannot start.
+        try (var target = StagedDataDirectory.acquire(request.into, Optional.empty());
+                var source = StoppedMember.open(stores, request.from, request.fromWalDir)) {
+            DataDirectory staged = target.begin();
+            Digest log =
+                    copyAndVerify(
+                            source.log(),
+                            () -> stores.openLog(logPlugin, staged.logDir()),
+                            _ -> {});
+            Digest state =
+                    copyAndVerify(
+                            source.state(),
+                            () -> stores.openState(statePlugin, staged.stateDir()),
+                            _ -> {});
+            Optional<MemberDescriptor> descriptor = MemberDescriptor.read(source.layout());
+            if (descriptor.isPresent()) {
+                target.describe(MemberDescriptor.of(request.to, descriptor.get().transport()));
+            }
+            target.inheritIdentity(source.layout());
+            target.commit();
+            return new Result(state.count, log.count, state.hex, log.hex);
+        }
+    }
 
     /**
      * Copies a log, reopens the copy and compares their digests.
@@ -175,10 +184,9 @@ private static Result run(Request request, OfflineStores stores) throws IOExcept
 
     private static Digest scanEntries(RaftLog log, Consumer<List<LogEntry>> consumer) {
         Hasher hasher = hashHeader(log);
-for (List<LogEntry> chunk : new LogChunks(log, log.baseIndex())) {
+        for (List<LogEntry> chunk : new LogChunks(log, log.baseIndex())) {
             for (LogEntry entry : chunk) hashEntry(hasher, entry);
             consumer.accept(chunk);
-            
         }
         return new Digest(log.lastIndex() - log.baseIndex(), hasher.hex());
     }
@@ -227,8 +235,8 @@ for (List<LogEntry> chunk : new LogChunks(log, log.baseIndex())) {
 
     /** Computes a SHA-256 digest over numbers and length-prefixed arrays. */
     private static final class Hasher {
-private final MessageDigest digest = BoltFile.sha256();
-private final ByteBuffer number = ByteBuffer.allocate(8);
+        private final MessageDigest digest = BoltFile.sha256();
+        private final ByteBuffer number = ByteBuffer.allocate(8);
 
         void add(long... numbers) {
             for (long value : numbers) digest.update(number.putLong(0, value).array());

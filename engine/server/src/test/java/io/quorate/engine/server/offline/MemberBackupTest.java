@@ -67,15 +67,16 @@ class MemberBackupTest {
         SnapshotRestore.run(
                 new SnapshotRestore.Request(
                         directory.resolve(dataDirName).resolve("member/snap/db"),
-                        true, new RestoredMember(
-                        0,
-                        "default",
-                        SnapshotRestore.DEFAULT_PEER_URL,
-                        SnapshotRestore.DEFAULT_CLUSTER,
-                        "token",
-                        directory.resolve("restored"),
-                        Optional.empty(),
-                        Storage.of("file"))),
+                        true,
+                        new RestoredMember(
+                                0,
+                                "default",
+                                SnapshotRestore.DEFAULT_PEER_URL,
+                                SnapshotRestore.DEFAULT_CLUSTER,
+                                "token",
+                                directory.resolve("restored"),
+                                Optional.empty(),
+                                Storage.of("file"))),
                 (message, fields) -> {});
     }
 

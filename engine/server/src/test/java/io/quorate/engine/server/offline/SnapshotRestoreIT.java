@@ -256,15 +256,16 @@ class SnapshotRestoreIT {
             Path snapshot, String target, long revisionBump) {
         return new SnapshotRestore.Request(
                 snapshot,
-                false, new RestoredMember(
-                revisionBump,
-                "a",
-                PEER_URL,
-                "a=" + PEER_URL,
-                "restored",
-                directory.resolve(target),
-                Optional.empty(),
-                Storage.of("file")));
+                false,
+                new RestoredMember(
+                        revisionBump,
+                        "a",
+                        PEER_URL,
+                        "a=" + PEER_URL,
+                        "restored",
+                        directory.resolve(target),
+                        Optional.empty(),
+                        Storage.of("file")));
     }
 
     private static ByteString utf8(String text) {

@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.command.auth;
 
 import com.google.protobuf.Message;
+
 import io.grpc.MethodDescriptor;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthEnableRequest;
@@ -10,7 +11,6 @@ import io.quorate.api.proto.AuthStatusRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
-import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.connection.RpcException;
@@ -34,10 +34,9 @@ public final class AuthCommands {
     }
 
     private static void requireNoArguments(Invocation invocation) {
-        invocation.requireArguments(0, 
-                    "auth "
-                            + invocation.command().name()
-                            + " command does not accept any arguments");
+        invocation.requireArguments(
+                0,
+                "auth " + invocation.command().name() + " command does not accept any arguments");
     }
 
     /**
@@ -74,7 +73,7 @@ public final class AuthCommands {
         requireNoArguments(invocation);
         var request = AuthDisableRequest.getDefaultInstance();
 
-            CommandContext.create(invocation).write(AuthGrpc.getAuthDisableMethod(), request);
+        CommandContext.create(invocation).write(AuthGrpc.getAuthDisableMethod(), request);
         invocation.terminal().println("Authentication Disabled");
     }
 
@@ -83,14 +82,18 @@ public final class AuthCommands {
         CommandContext context = CommandContext.create(invocation);
         var request = AuthStatusRequest.getDefaultInstance();
 
-            context.printer()
-                    .authStatus(
-                            context.read(AuthGrpc.getAuthStatusMethod(), request));
+        context.printer().authStatus(context.read(AuthGrpc.getAuthStatusMethod(), request));
     }
 
-/** Changes a user or a role, without a timeout, and prints the result. */
-static <ReqT> void change(Invocation invocation, MethodDescriptor<ReqT, ? extends Message> method, ReqT request, String message) {
- CommandContext context = CommandContext.create(invocation);
- try (EtcdctlClient client = context.connectWithoutTimeout()) { context.printer().authChange(message, client.write(method, request)); }
-}
+    /** Changes a user or a role, without a timeout, and prints the result. */
+    static <ReqT> void change(
+            Invocation invocation,
+            MethodDescriptor<ReqT, ? extends Message> method,
+            ReqT request,
+            String message) {
+        CommandContext context = CommandContext.create(invocation);
+        try (EtcdctlClient client = context.connectWithoutTimeout()) {
+            context.printer().authChange(message, client.write(method, request));
+        }
+    }
 }

@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.command.auth;
 
-import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
@@ -18,7 +18,6 @@ import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
-import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.util.KeyRanges;
 
 import java.util.List;
@@ -61,41 +60,36 @@ public final class RoleCommands {
     }
 
     private static String requireRoleArgument(Invocation invocation) {
-        return invocation.requireArgument( 
-                    "role "
-                            + invocation.command().name()
-                            + " command requires role name as its argument");
+        return invocation.requireArgument(
+                "role "
+                        + invocation.command().name()
+                        + " command requires role name as its argument");
     }
 
     private static void add(Invocation invocation) {
         String role = requireRoleArgument(invocation);
-        var request = AuthRoleAddRequest.newBuilder()
-                                            .setName(Latin1Strings.decodeUtf8(role))
-                                            .build();
-AuthCommands.change(invocation, AuthGrpc.getRoleAddMethod(), request, 
-                            "Role " + role + " created");
+        var request =
+                AuthRoleAddRequest.newBuilder().setName(Latin1Strings.decodeUtf8(role)).build();
+        AuthCommands.change(
+                invocation, AuthGrpc.getRoleAddMethod(), request, "Role " + role + " created");
     }
 
     private static void delete(Invocation invocation) {
         String role = requireRoleArgument(invocation);
-        var request = AuthRoleDeleteRequest.newBuilder()
-                                            .setRole(Latin1Strings.decodeUtf8(role))
-                                            .build();
-AuthCommands.change(invocation, AuthGrpc.getRoleDeleteMethod(), request, 
-                            "Role " + role + " deleted");
+        var request =
+                AuthRoleDeleteRequest.newBuilder().setRole(Latin1Strings.decodeUtf8(role)).build();
+        AuthCommands.change(
+                invocation, AuthGrpc.getRoleDeleteMethod(), request, "Role " + role + " deleted");
     }
 
     private static void get(Invocation invocation) {
         String role = requireRoleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
-        var request = AuthRoleGetRequest.newBuilder()
-                                            .setRole(Latin1Strings.decodeUtf8(role))
-                                            .build();
+        var request =
+                AuthRoleGetRequest.newBuilder().setRole(Latin1Strings.decodeUtf8(role)).build();
 
-            context.printer()
-                    .roleGet(
-                            role,
-                            context.readWithoutTimeout(AuthGrpc.getRoleGetMethod(), request));
+        context.printer()
+                .roleGet(role, context.readWithoutTimeout(AuthGrpc.getRoleGetMethod(), request));
     }
 
     private static void list(Invocation invocation) {
@@ -103,9 +97,8 @@ AuthCommands.change(invocation, AuthGrpc.getRoleDeleteMethod(), request,
         CommandContext context = CommandContext.create(invocation);
         var request = AuthRoleListRequest.getDefaultInstance();
 
-            context.printer()
-                    .roleList(
-                            context.readWithoutTimeout(AuthGrpc.getRoleListMethod(), request));
+        context.printer()
+                .roleList(context.readWithoutTimeout(AuthGrpc.getRoleListMethod(), request));
     }
 
     // ---- permissions
@@ -139,8 +132,11 @@ AuthCommands.change(invocation, AuthGrpc.getRoleDeleteMethod(), request,
                                         .setKey(range.key())
                                         .setRangeEnd(range.end()))
                         .build();
-        AuthCommands.change(invocation, AuthGrpc.getRoleGrantPermissionMethod(), request, 
-                            "Role " + args.getFirst() + " updated");
+        AuthCommands.change(
+                invocation,
+                AuthGrpc.getRoleGrantPermissionMethod(),
+                request,
+                "Role " + args.getFirst() + " updated");
     }
 
     private static void revokePermission(Invocation invocation) {
@@ -157,8 +153,11 @@ AuthCommands.change(invocation, AuthGrpc.getRoleDeleteMethod(), request,
                         .setKey(range.key())
                         .setRangeEnd(range.end())
                         .build();
-        AuthCommands.change(invocation, AuthGrpc.getRoleRevokePermissionMethod(), request, 
-                            revokedMessage(args.get(0), args.get(1), range.end()));
+        AuthCommands.change(
+                invocation,
+                AuthGrpc.getRoleRevokePermissionMethod(),
+                request,
+                revokedMessage(args.get(0), args.get(1), range.end()));
     }
 
     private static String revokedMessage(String role, String key, ByteString end) {

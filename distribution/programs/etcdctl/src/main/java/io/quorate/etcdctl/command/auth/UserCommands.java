@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.command.auth;
 
 import static io.quorate.api.common.Latin1Strings.decodeUtf8;
+
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleGetRequest;
@@ -76,8 +77,7 @@ public final class UserCommands {
 
     private static void add(Invocation invocation) {
         String userArgument =
-                invocation.requireArgument(
-                                "user add command requires user name as its argument");
+                invocation.requireArgument("user add command requires user name as its argument");
         AuthUserAddRequest.Builder request = AuthUserAddRequest.newBuilder();
         String passwordFromFlag = invocation.flags().getString("new-user-password");
         boolean noPassword = invocation.flags().getBoolean("no-password");
@@ -94,8 +94,11 @@ public final class UserCommands {
         }
         request.setName(decodeUtf8(user))
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(noPassword));
-        AuthCommands.change(invocation, AuthGrpc.getUserAddMethod(), request.build(), 
-                            "User " + user + " created");
+        AuthCommands.change(
+                invocation,
+                AuthGrpc.getUserAddMethod(),
+                request.build(),
+                "User " + user + " created");
     }
 
     private static String readPassword(Invocation invocation, String user) {
@@ -112,14 +115,14 @@ public final class UserCommands {
     private static void changePassword(Invocation invocation) {
         String user =
                 invocation.requireArgument(
-                                "user passwd command requires user name as its argument");
+                        "user passwd command requires user name as its argument");
         AuthUserChangePasswordRequest request =
                 AuthUserChangePasswordRequest.newBuilder()
                         .setName(decodeUtf8(user))
                         .setPassword(decodeUtf8(readPassword(invocation, user)))
                         .build();
-        AuthCommands.change(invocation, AuthGrpc.getUserChangePasswordMethod(), request, 
-                            "Password updated");
+        AuthCommands.change(
+                invocation, AuthGrpc.getUserChangePasswordMethod(), request, "Password updated");
     }
 
     // ---- delete, get, list, roles
@@ -127,18 +130,15 @@ public final class UserCommands {
     private static void delete(Invocation invocation) {
         String user =
                 invocation.requireArgument(
-                                "user delete command requires user name as its argument");
-        var request = AuthUserDeleteRequest.newBuilder()
-                                            .setName(decodeUtf8(user))
-                                            .build();
-AuthCommands.change(invocation, AuthGrpc.getUserDeleteMethod(), request, 
-                            "User " + user + " deleted");
+                        "user delete command requires user name as its argument");
+        var request = AuthUserDeleteRequest.newBuilder().setName(decodeUtf8(user)).build();
+        AuthCommands.change(
+                invocation, AuthGrpc.getUserDeleteMethod(), request, "User " + user + " deleted");
     }
 
     private static void get(Invocation invocation) {
         String user =
-                invocation.requireArgument(
-                                "user get command requires user name as its argument");
+                invocation.requireArgument("user get command requires user name as its argument");
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             AuthUserGetResponse response =
@@ -170,40 +170,43 @@ AuthCommands.change(invocation, AuthGrpc.getUserDeleteMethod(), request,
     }
 
     private static void list(Invocation invocation) {
-        invocation.requireArguments( 0, "user list command requires no arguments");
+        invocation.requireArguments(0, "user list command requires no arguments");
         CommandContext context = CommandContext.create(invocation);
         var request = AuthUserListRequest.getDefaultInstance();
 
-            context.printer()
-                    .userList(
-                            context.readWithoutTimeout(AuthGrpc.getUserListMethod(), request));
+        context.printer()
+                .userList(context.readWithoutTimeout(AuthGrpc.getUserListMethod(), request));
     }
 
     private static void grantRole(Invocation invocation) {
         List<String> args =
                 invocation.requireArguments(
-                        2,
-                        "user grant command requires user name and role name as its argument");
+                        2, "user grant command requires user name and role name as its argument");
         AuthUserGrantRoleRequest request =
                 AuthUserGrantRoleRequest.newBuilder()
                         .setUser(decodeUtf8(args.get(0)))
                         .setRole(decodeUtf8(args.get(1)))
                         .build();
-        AuthCommands.change(invocation, AuthGrpc.getUserGrantRoleMethod(), request, 
-                            "Role " + args.get(1) + " is granted to user " + args.get(0));
+        AuthCommands.change(
+                invocation,
+                AuthGrpc.getUserGrantRoleMethod(),
+                request,
+                "Role " + args.get(1) + " is granted to user " + args.get(0));
     }
 
     private static void revokeRole(Invocation invocation) {
         List<String> args =
                 invocation.requireArguments(
-                        2,
-                        "user revoke-role requires user name and role name as its argument");
+                        2, "user revoke-role requires user name and role name as its argument");
         AuthUserRevokeRoleRequest request =
                 AuthUserRevokeRoleRequest.newBuilder()
                         .setName(decodeUtf8(args.get(0)))
                         .setRole(decodeUtf8(args.get(1)))
                         .build();
-        AuthCommands.change(invocation, AuthGrpc.getUserRevokeRoleMethod(), request, 
-                            "Role " + args.get(1) + " is revoked from user " + args.get(0));
+        AuthCommands.change(
+                invocation,
+                AuthGrpc.getUserRevokeRoleMethod(),
+                request,
+                "Role " + args.get(1) + " is revoked from user " + args.get(0));
     }
 }

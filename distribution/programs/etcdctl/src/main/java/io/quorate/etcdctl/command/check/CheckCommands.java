@@ -1,9 +1,9 @@
 package io.quorate.etcdctl.command.check;
 
-import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Keys;
 import io.quorate.api.client.RetryPolicy;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.GoFormat;

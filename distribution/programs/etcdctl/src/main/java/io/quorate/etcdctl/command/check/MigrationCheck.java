@@ -88,8 +88,7 @@ final class MigrationCheck {
     private List<Member> listMembers() {
         var request = MemberListRequest.getDefaultInstance();
 
-            return context.read(ClusterGrpc.getMemberListMethod(), request)
-                    .getMembersList();
+        return context.read(ClusterGrpc.getMemberListMethod(), request).getMembersList();
     }
 
     private Optional<MemberStatus> fetchStatus(Member member) {

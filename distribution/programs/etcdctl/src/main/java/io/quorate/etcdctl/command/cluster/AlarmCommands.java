@@ -6,7 +6,6 @@ import io.quorate.api.proto.AlarmResponse;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
-import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
 import io.quorate.etcdctl.connection.EtcdctlClient;
 
@@ -32,8 +31,8 @@ public final class AlarmCommands {
     }
 
     private static void requireNoArguments(Invocation invocation) {
-        invocation.requireArguments(0, 
-                    "alarm " + invocation.command().name() + " command accepts no arguments");
+        invocation.requireArguments(
+                0, "alarm " + invocation.command().name() + " command accepts no arguments");
     }
 
     static AlarmResponse listAlarms(EtcdctlClient client) {

@@ -8,7 +8,6 @@ import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
-import io.quorate.etcdctl.connection.EtcdctlClient;
 
 /** The {@code downgrade} commands. */
 public final class DowngradeCommands {
@@ -63,8 +62,8 @@ public final class DowngradeCommands {
                         .setVersion(Latin1Strings.decodeUtf8(version))
                         .build();
         context.printer()
-                    .downgrade(
-                            invocation.command().name(),
-                            context.write(MaintenanceGrpc.getDowngradeMethod(), request));
+                .downgrade(
+                        invocation.command().name(),
+                        context.write(MaintenanceGrpc.getDowngradeMethod(), request));
     }
 }

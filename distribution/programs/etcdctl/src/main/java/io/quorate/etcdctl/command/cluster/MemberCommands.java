@@ -19,7 +19,6 @@ import io.quorate.cli.terminal.ExitException;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.etcdctl.command.kv.KvRequests;
 import io.quorate.etcdctl.connection.CommandContext;
-import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.util.PeerUrls;
 
 import java.util.ArrayList;
@@ -155,8 +154,8 @@ public final class MemberCommands {
         long id = parseMemberId(invocation);
         CommandContext context = CommandContext.create(invocation);
         MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
-            context.printer()
-                    .memberRemove(id, context.write(ClusterGrpc.getMemberRemoveMethod(), request));
+        context.printer()
+                .memberRemove(id, context.write(ClusterGrpc.getMemberRemoveMethod(), request));
     }
 
     private static void update(Invocation invocation) {
@@ -170,7 +169,7 @@ public final class MemberCommands {
                         .addAllPeerURLs(urls.stream().map(Latin1Strings::decodeUtf8).toList())
                         .build();
         context.printer()
-                    .memberUpdate(id, context.write(ClusterGrpc.getMemberUpdateMethod(), request));
+                .memberUpdate(id, context.write(ClusterGrpc.getMemberUpdateMethod(), request));
     }
 
     private static void list(Invocation invocation) {
@@ -186,7 +185,7 @@ public final class MemberCommands {
         long id = parseMemberId(invocation);
         CommandContext context = CommandContext.create(invocation);
         MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
-            context.printer()
-                    .memberPromote(id, context.write(ClusterGrpc.getMemberPromoteMethod(), request));
+        context.printer()
+                .memberPromote(id, context.write(ClusterGrpc.getMemberPromoteMethod(), request));
     }
 }

@@ -99,7 +99,7 @@ public final class SnapshotCommand {
     }
 
     private static void run(Invocation invocation) {
-        String name = invocation.requireArgument( "snapshot save expects one argument <filename>");
+        String name = invocation.requireArgument("snapshot save expects one argument <filename>");
         CommandContext context = CommandContext.create(invocation);
         if (context.endpoints().size() != 1) {
             throw snapshotError(

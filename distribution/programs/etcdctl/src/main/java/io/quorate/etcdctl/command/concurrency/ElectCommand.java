@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.command.concurrency;
 
-import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.client.Watch;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;

@@ -1,8 +1,8 @@
 package io.quorate.etcdctl.command.kv;
 
-import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.proto.DeleteRangeRequest;
@@ -110,8 +110,7 @@ public final class KvRequests {
             if (prefix || fromKey) throw ExitException.badArguments(TOO_MANY_ARGUMENTS_MESSAGE);
             request.setRangeEnd(KeyRanges.fromLatin1(arguments.get(1)));
         } else if (prefix || fromKey) {
-            request.setRangeEnd(
-                    prefix && !key.isEmpty() ? Keys.prefixEnd(key) : KeyRanges.ZERO);
+            request.setRangeEnd(prefix && !key.isEmpty() ? Keys.prefixEnd(key) : KeyRanges.ZERO);
         }
         boolean allKeys = key.isEmpty() && (prefix || fromKey);
         request.setKey(allKeys ? KeyRanges.ZERO : key).setLimit(flags.getLong("limit"));
@@ -233,8 +232,7 @@ public final class KvRequests {
             request.setRangeEnd(KeyRanges.fromLatin1(arguments.get(1)));
             if (!flags.getBoolean("range")) warnAboutRangeDelete(arguments, terminal);
         } else if (prefix || fromKey) {
-            request.setRangeEnd(
-                    prefix && !key.isEmpty() ? Keys.prefixEnd(key) : KeyRanges.ZERO);
+            request.setRangeEnd(prefix && !key.isEmpty() ? Keys.prefixEnd(key) : KeyRanges.ZERO);
         }
         boolean allKeys = key.isEmpty() && (prefix || fromKey);
         return request.setKey(allKeys ? KeyRanges.ZERO : key)

@@ -57,7 +57,7 @@ public final class LeaseCommands {
     }
 
     private static void grant(Invocation invocation) {
-        String text = invocation.requireArgument( "lease grant command needs TTL argument");
+        String text = invocation.requireArgument("lease grant command needs TTL argument");
         long ttl;
         try {
             ttl = GoFormat.parseInt(text, 10);
@@ -75,7 +75,7 @@ public final class LeaseCommands {
     }
 
     private static void revoke(Invocation invocation) {
-        long id = parseId(invocation.requireArgument( "lease revoke command needs 1 argument"));
+        long id = parseId(invocation.requireArgument("lease revoke command needs 1 argument"));
         CommandContext context = CommandContext.create(invocation);
         try {
             LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
@@ -88,7 +88,7 @@ public final class LeaseCommands {
 
     private static void timeToLive(Invocation invocation) {
         String text =
-                invocation.requireArgument( "lease timetolive command needs lease ID as argument");
+                invocation.requireArgument("lease timetolive command needs lease ID as argument");
         CommandContext context = CommandContext.create(invocation);
         boolean includeKeys = invocation.flags().getBoolean("keys");
         LeaseTimeToLiveRequest request =
@@ -99,7 +99,8 @@ public final class LeaseCommands {
         try {
             context.printer()
                     .timeToLive(
-                            context.readWithoutTimeout(LeaseGrpc.getLeaseTimeToLiveMethod(), request),
+                            context.readWithoutTimeout(
+                                    LeaseGrpc.getLeaseTimeToLiveMethod(), request),
                             includeKeys);
         } catch (RpcException e) {
             throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
@@ -108,11 +109,11 @@ public final class LeaseCommands {
 
     private static void list(Invocation invocation) {
         CommandContext context = CommandContext.create(invocation);
-        try {var request = LeaseLeasesRequest.getDefaultInstance();
+        try {
+            var request = LeaseLeasesRequest.getDefaultInstance();
 
             context.printer()
-                    .leases(
-                            context.readWithoutTimeout(LeaseGrpc.getLeaseLeasesMethod(), request));
+                    .leases(context.readWithoutTimeout(LeaseGrpc.getLeaseLeasesMethod(), request));
         } catch (RpcException e) {
             throw new ExitException(ExitException.BAD_CONNECTION, e.getMessage());
         }
@@ -121,7 +122,8 @@ public final class LeaseCommands {
     private static void keepAlive(Invocation invocation) {
         long id =
                 parseId(
-                        invocation.requireArgument( "lease keep-alive command needs lease ID as argument"));
+                        invocation.requireArgument(
+                                "lease keep-alive command needs lease ID as argument"));
         CommandContext context = CommandContext.create(invocation);
         try (EtcdctlClient client = context.connectWithoutTimeout()) {
             if (invocation.flags().getBoolean("once")) keepAliveOnce(context, client, id);

@@ -1,10 +1,9 @@
 package io.quorate.etcdctl.command.kv;
 
-import io.quorate.cli.Action;
-import java.util.function.BiConsumer;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.cli.Action;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.Program;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * The {@code txn} command. It reads comparisons, success requests and failure requests from
@@ -135,21 +135,40 @@ public final class TxnCommand {
      * request instead of sending it.
      */
     private Program createRequestParser() {
-Command put = capturing(KvCommands.put(), (operation, line) -> operation.setRequestPut(KvRequests.buildPutRequest(line.arguments(), line.flags(), terminal)));
-Command get = capturing(KvCommands.get(), (operation, line) -> operation.setRequestRange(KvRequests.buildRangeRequest(line.arguments(), line.flags())));
-Command delete = capturing(KvCommands.delete(), (operation, line) -> operation.setRequestDeleteRange(KvRequests.buildDeleteRequest(line.arguments(), line.flags(), terminal)));
+        Command put =
+                capturing(
+                        KvCommands.put(),
+                        (operation, line) ->
+                                operation.setRequestPut(
+                                        KvRequests.buildPutRequest(
+                                                line.arguments(), line.flags(), terminal)));
+        Command get =
+                capturing(
+                        KvCommands.get(),
+                        (operation, line) ->
+                                operation.setRequestRange(
+                                        KvRequests.buildRangeRequest(
+                                                line.arguments(), line.flags())));
+        Command delete =
+                capturing(
+                        KvCommands.delete(),
+                        (operation, line) ->
+                                operation.setRequestDeleteRange(
+                                        KvRequests.buildDeleteRequest(
+                                                line.arguments(), line.flags(), terminal)));
         return new Program(
                 Command.parent("", "", "", put, get, delete), List.of(), "", terminal, Map.of());
     }
 
-private Command capturing(Command command, BiConsumer<RequestOp.Builder, Invocation> parser) {
- Action action = invocation -> {
-  RequestOp.Builder operation = RequestOp.newBuilder();
-  parser.accept(operation, invocation);
-  parsedRequest = Optional.of(operation.build());
- };
- return Command.leaf(command.help().use(), "", action, command.flags().toArray(Flag[]::new));
-}
+    private Command capturing(Command command, BiConsumer<RequestOp.Builder, Invocation> parser) {
+        Action action =
+                invocation -> {
+                    RequestOp.Builder operation = RequestOp.newBuilder();
+                    parser.accept(operation, invocation);
+                    parsedRequest = Optional.of(operation.build());
+                };
+        return Command.leaf(command.help().use(), "", action, command.flags().toArray(Flag[]::new));
+    }
 
     private RequestOp parseRequest(Program parser, String line) {
         List<String> args = LineSplitter.split(line);

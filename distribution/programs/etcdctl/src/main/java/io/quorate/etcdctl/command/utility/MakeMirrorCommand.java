@@ -1,9 +1,9 @@
 package io.quorate.etcdctl.command.utility;
 
-import io.quorate.api.client.Keys;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Keys;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.client.connection.ClientConfig;

@@ -226,7 +226,11 @@ class Http2FuzzTest {
         return List.of(
                 concat(
                         settings,
-                        frame(Http2Frames.HEADERS, 4, 1, GrpcHeaders.responseHeaders(new Metadata(), "identity")),
+                        frame(
+                                Http2Frames.HEADERS,
+                                4,
+                                1,
+                                GrpcHeaders.responseHeaders(new Metadata(), "identity")),
                         frame(Http2Frames.DATA, 0, 1, RawHttp2Client.lengthPrefixed(new byte[9])),
                         frame(Http2Frames.HEADERS, END_FLAGS, 1, okTrailers),
                         frame(Http2Frames.HEADERS, END_FLAGS, 3, abortedTrailers)),
