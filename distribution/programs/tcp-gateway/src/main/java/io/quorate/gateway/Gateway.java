@@ -3,25 +3,24 @@ package io.quorate.gateway;
 import io.quorate.api.common.GoFormat;
 
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Forwards each client connection to an available cluster member. One thread accepts connections,
- * and a virtual thread per connection dials a member and runs the {@link Relay}.
+ * Forwards each client connection to an available cluster member. One thread accepts connections, a
+ * virtual thread per connection dials a member, and up to four relay threads copy the bytes.
  */
 final class Gateway implements AutoCloseable {
-    /** The heap per client: two channels, a thread and a small buffer for each, and headroom. */
-    private static final int CONNECTION_BYTES = 10 << 10;
+    private static final int MAX_RELAY_THREADS = 4;
+
+    /** The heap per client: two channels, the least unwritten data of each, and headroom. */
+    private static final int CONNECTION_BYTES = 6 << 10;
 
     private static final int MAX_CONNECTIONS =
             Math.clamp(Runtime.getRuntime().maxMemory() / CONNECTION_BYTES, 1, Integer.MAX_VALUE);
@@ -31,8 +30,7 @@ final class Gateway implements AutoCloseable {
     private final EndpointSelector selector;
     private final Duration retryDelay;
     private final GatewayLog log;
-    private final Relay relay = new Relay();
-    private final ExecutorService connectionThreads = Executors.newVirtualThreadPerTaskExecutor();
+    private final RelayThread[] relays;
     private final Thread acceptThread;
     private final Thread probeThread;
 
@@ -40,11 +38,18 @@ final class Gateway implements AutoCloseable {
             ServerSocketChannel listener,
             EndpointSelector selector,
             Duration retryDelay,
-            GatewayLog log) {
+            GatewayLog log)
+            throws IOException {
         this.listener = listener;
         this.selector = selector;
         this.retryDelay = retryDelay;
         this.log = log;
+        relays =
+                new RelayThread
+                        [Math.min(MAX_RELAY_THREADS, Runtime.getRuntime().availableProcessors())];
+        for (int i = 0; i < relays.length; i++) {
+            relays[i] = new RelayThread("relay-" + i, connectionPermits::release);
+        }
         acceptThread = Thread.ofPlatform().name("accept").start(this::acceptLoop);
         probeThread = Thread.ofVirtual().name("probe").start(this::probeInactiveEndpoints);
     }
@@ -93,14 +98,15 @@ final class Gateway implements AutoCloseable {
     }
 
     private void acceptLoop() {
-        while (true) {
+        for (int acceptCount = 0; true; acceptCount++) {
             try {
                 SocketChannel client = listener.accept();
                 if (!connectionPermits.tryAcquire()) {
                     rejectConnection(client);
                     continue;
                 }
-                connectionThreads.execute(() -> forward(client));
+                RelayThread relay = relays[Math.floorMod(acceptCount, relays.length)];
+                Thread.startVirtualThread(() -> forward(client, relay));
             } catch (ClosedChannelException e) {
                 return;
             } catch (IOException e) {
@@ -117,7 +123,7 @@ final class Gateway implements AutoCloseable {
 
     /** Closes a connection above the limit. The pause limits the rate of the log messages. */
     private void rejectConnection(SocketChannel client) {
-        Relay.closeQuietly(client);
+        RelayThread.closeQuietly(client);
         log.log(
                 "warn",
                 "too many connections; add a gateway, or raise -Xmx in QUORATE_JAVA_OPTS",
@@ -125,31 +131,24 @@ final class Gateway implements AutoCloseable {
         sleep(Duration.ofMillis(100));
     }
 
-    private void forward(SocketChannel client) {
-        try (client) {
+    private void forward(SocketChannel client, RelayThread relay) {
+        try {
             Dialer.setSocketOptions(client);
-            try (SocketChannel server = dial()) {
-                relay.run(client.socket(), server.socket());
+            for (MemberEndpoint endpoint : selector.candidates()) {
+                try {
+                    SocketChannel server = Dialer.dial(endpoint);
+                    reactivate(endpoint);
+                    relay.add(client, server);
+                    return;
+                } catch (IOException e) {
+                    deactivate(endpoint, e);
+                }
             }
-        } catch (IOException | InterruptedException e) {
-            // The client has disconnected, no endpoint is reachable, or the gateway is closing.
-        } finally {
-            connectionPermits.release();
+        } catch (IOException e) {
+            // The client has already disconnected.
         }
-    }
-
-    /** Connects to the first endpoint that is reachable. */
-    private SocketChannel dial() throws IOException {
-        for (MemberEndpoint endpoint : selector.candidates()) {
-            try {
-                SocketChannel server = Dialer.dial(endpoint);
-                reactivate(endpoint);
-                return server;
-            } catch (IOException e) {
-                deactivate(endpoint, e);
-            }
-        }
-        throw new ConnectException("no endpoint is reachable");
+        RelayThread.closeQuietly(client);
+        connectionPermits.release();
     }
 
     private void deactivate(MemberEndpoint endpoint, IOException failure) {
@@ -206,12 +205,6 @@ final class Gateway implements AutoCloseable {
     public void close() throws IOException {
         listener.close();
         probeThread.interrupt();
-        try {
-            acceptThread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        // An interrupt closes the channel on which a thread is blocked.
-        connectionThreads.shutdownNow();
+        for (RelayThread relay : relays) relay.close();
     }
 }
