@@ -103,12 +103,9 @@ public abstract class BlackBoxContract {
                 seed -> {
                     Path path = writeImage(flipRandomBit(image, new Random(seed)));
                     try {
-                        StateStore reopened = openState(path);
-                        try {
+                        try (StateStore reopened = openState(path)) {
                             assertEquals("", expected.difference(reopened));
                             reopened.verify();
-                        } finally {
-                            reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
                         detectedCount.incrementAndGet();
@@ -139,14 +136,11 @@ public abstract class BlackBoxContract {
                 seed -> {
                     Path path = writeImage(flipRandomBit(image, new Random(seed)));
                     try {
-                        RaftLog reopened = openLog(path);
-                        try {
+                        try (RaftLog reopened = openLog(path)) {
                             // Corruption of the last synced batch is indistinguishable from a torn
                             // write.
                             if (reopened.lastIndex() == 99) lastBatchLostCount.incrementAndGet();
                             else assertEquals("", model.difference(reopened));
-                        } finally {
-                            reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
                         // Expected: the corruption was detected.
@@ -234,16 +228,13 @@ public abstract class BlackBoxContract {
                 TRIALS,
                 seed -> {
                     Path path = writeImage(mixImages(imageBefore, imageAfter, new Random(seed)));
-                    StateStore reopened = openState(path);
-                    try {
+                    try (StateStore reopened = openState(path)) {
                         boolean matchesCommit = false;
                         for (StateModel commit : commits) {
                             matchesCommit |= commit.difference(reopened).isEmpty();
                         }
                         assertTrue(matchesCommit, "the recovered state matches no commit");
                         reopened.verify();
-                    } finally {
-                        reopened.close();
                     }
                     delete(path);
                 });

@@ -298,14 +298,11 @@ public abstract class FaultContract extends SimulatedDiskContract {
             for (int tornOffset = 0;
                     tornOffset <= unsyncedBytes;
                     tornOffset += 1 + unsyncedBytes / 150) {
-                RaftLog reopened = openLog(disk.crashWithTornWrite(tornOffset));
-                try {
+                try (RaftLog reopened = openLog(disk.crashWithTornWrite(tornOffset))) {
                     String difference = durableState.difference(reopened);
                     if (!difference.isEmpty()) {
                         assertEquals("", stateWithTornBatch.difference(reopened));
                     }
-                } finally {
-                    reopened.close();
                 }
             }
         }
@@ -345,15 +342,12 @@ public abstract class FaultContract extends SimulatedDiskContract {
             for (int tornOffset = 0;
                     tornOffset <= unsyncedBytes;
                     tornOffset += 1 + unsyncedBytes / 60) {
-                StateStore reopened = openState(disk.crashWithTornWrite(tornOffset));
-                try {
+                try (StateStore reopened = openState(disk.crashWithTornWrite(tornOffset))) {
                     boolean matchesCommit = false;
                     for (StateModel commit : commits.subList(lastDurableCommit, commits.size())) {
                         matchesCommit |= commit.difference(reopened).isEmpty();
                     }
                     assertTrue(matchesCommit, "torn at " + tornOffset + " of " + unsyncedBytes);
-                } finally {
-                    reopened.close();
                 }
             }
         }
@@ -602,8 +596,7 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     flipRandomBit(corruptedDisk, new Random(seed));
                     String difference;
                     try {
-                        RaftLog reopened = openLog(corruptedDisk);
-                        try {
+                        try (RaftLog reopened = openLog(corruptedDisk)) {
                             difference = model.difference(reopened);
                             // Corruption of the last synced batch is indistinguishable from a torn
                             // write.
@@ -611,8 +604,6 @@ public abstract class FaultContract extends SimulatedDiskContract {
                                 difference = "";
                                 lastBatchLostCount.incrementAndGet();
                             }
-                        } finally {
-                            reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
                         detectedCount.incrementAndGet();
@@ -644,12 +635,9 @@ public abstract class FaultContract extends SimulatedDiskContract {
                     SimulatedDisk corruptedDisk = disk.copy();
                     flipRandomBit(corruptedDisk, new Random(seed));
                     try {
-                        StateStore reopened = openState(corruptedDisk);
-                        try {
+                        try (StateStore reopened = openState(corruptedDisk)) {
                             assertEquals("", expected.difference(reopened));
                             reopened.verify();
-                        } finally {
-                            reopened.close();
                         }
                     } catch (StorageException.CorruptionException e) {
                         detectedCount.incrementAndGet();

@@ -382,14 +382,11 @@ public abstract class RaftLogContract {
      */
     @Test
     void acceptsEntryOfMaximumBatchSize(@TempDir Path storeDirectory) {
-        RaftLog defaultLog = provider().openLog(TestStorageEnv.forDirectory(storeDirectory));
-        try {
+        try (RaftLog defaultLog = provider().openLog(TestStorageEnv.forDirectory(storeDirectory))) {
             List<LogEntry> entries =
                     List.of(entry(1, 1, (int) StateStoreContract.MIN_BATCH_LIMIT_BYTES));
             await(defaultLog.append(entries, null));
             assertEntriesEqual(entries, defaultLog.read(1, 2, Long.MAX_VALUE));
-        } finally {
-            defaultLog.close();
         }
     }
 
