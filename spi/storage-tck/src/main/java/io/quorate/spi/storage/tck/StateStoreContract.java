@@ -219,7 +219,8 @@ public abstract class StateStoreContract {
         byte[] key = randomBytes((int) Math.min(capabilities.maxKeyBytes(), batchBytes / 2));
         byte[] value =
                 randomBytes((int) Math.min(capabilities.maxValueBytes(), batchBytes - key.length));
-        try (StateStore defaultStore = provider().openState(TestStorageEnv.forDirectory(storeDirectory))) {
+        try (StateStore defaultStore =
+                provider().openState(TestStorageEnv.forDirectory(storeDirectory))) {
             commitAndAssertReadBack(defaultStore, batch, new LogPosition(1, 1));
             commitAndAssertReadBack(
                     defaultStore, singlePut(KEYS, key, value), new LogPosition(2, 1));
