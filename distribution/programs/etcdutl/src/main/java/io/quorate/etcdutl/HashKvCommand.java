@@ -6,7 +6,7 @@ import io.quorate.cli.flag.Flag;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.server.offline.OfflineState;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.storage.StateStore;
 
 import java.io.IOException;
@@ -56,8 +56,9 @@ final class HashKvCommand {
     }
 
     private static void printHash(StateStore store, Invocation invocation, OutputFormat format) {
-        try (StateMachine state = StateMachine.open(store)) {
-            format.print(state.hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
+        try (StateWriter state = StateWriter.open(store)) {
+            format.print(
+                    state.kv().hashKv(invocation.flags().getLong(REVISION)), invocation.terminal());
         }
     }
 }

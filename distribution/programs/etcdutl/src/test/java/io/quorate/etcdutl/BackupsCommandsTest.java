@@ -35,7 +35,7 @@ import io.quorate.engine.server.offline.RestoredMember;
 import io.quorate.engine.server.offline.SnapshotRestore;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.spi.backup.BackupStore;
 import io.quorate.spi.storage.BackupDecorator;
 
@@ -190,15 +190,15 @@ class BackupsCommandsTest {
         assertEquals(names(expected.resolve("member")), names(actual.resolve("member")));
         try (var a = OfflineState.open(expected, Optional.empty(), Map.of(), Duration.ZERO);
                 var b = OfflineState.open(actual, Optional.empty(), Map.of(), Duration.ZERO);
-                var reference = StateMachine.open(a.store());
-                var state = StateMachine.open(b.store())) {
+                var reference = StateWriter.open(a.store());
+                var state = StateWriter.open(b.store())) {
             assertEquals(log.at(30).revision() + 1000, state.revision());
-            assertEquals(reference.hashKv(0), state.hashKv(0));
-            assertEquals(reference.members(), state.members());
+            assertEquals(reference.kv().hashKv(0), state.kv().hashKv(0));
+            assertEquals(reference.membership().members(), state.membership().members());
             assertEquals(reference.auth().revision(), state.auth().revision());
-            assertTrue(state.lease(27).isPresent());
+            assertTrue(state.leases().get(27).isPresent());
             var records = new ByteArrayOutputStream();
-            try (var view = state.view()) {
+            try (var view = state.storage().view()) {
                 SnapshotStreamCodec.write(view, records);
             }
             assertContains(records.toString(ISO_8859_1), "user29", "/v2-30");

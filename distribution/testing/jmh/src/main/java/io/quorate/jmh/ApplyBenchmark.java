@@ -1,7 +1,7 @@
 package io.quorate.jmh;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
@@ -42,7 +42,7 @@ public class ApplyBenchmark {
     private final SplittableRandom random = new SplittableRandom(7);
     private final byte[] value = new byte[256];
     private final byte[][] keys = new byte[KEYS][];
-    private StateMachine stateMachine;
+    private StateWriter stateMachine;
     private long index;
 
     /**
@@ -57,7 +57,7 @@ public class ApplyBenchmark {
         index = 0;
         // The memory backend does not use its directory.
         stateMachine =
-                StateMachine.open(
+                StateWriter.open(
                         new MemoryStorageProvider()
                                 .openState(new BenchmarkStorageEnv(Path.of(""))));
     }
@@ -72,9 +72,7 @@ public class ApplyBenchmark {
     public Object applyPutBatch() {
         for (int i = 0; i < BATCH_SIZE; i++) {
             byte[] key = keys[random.nextInt(KEYS)];
-            stateMachine.apply(
-                    new Command.Put(key, value, 0, false, false, false),
-                    new LogPosition(++index, 1));
+            stateMachine.apply(new Command.Put(key, value, 0), new LogPosition(++index, 1));
         }
         return stateMachine.commit(Durability.LAZY);
     }

@@ -32,12 +32,7 @@ import java.util.concurrent.TimeUnit;
 public class CommandCodecBenchmark {
     private final Command putCommand =
             new Command.Put(
-                    "0000000000000042".getBytes(StandardCharsets.US_ASCII),
-                    new byte[256],
-                    0,
-                    false,
-                    false,
-                    false);
+                    "0000000000000042".getBytes(StandardCharsets.US_ASCII), new byte[256], 0);
     private final byte[] encodedPut = CommandCodec.encode(7, putCommand, Caller.ANONYMOUS);
 
     @Benchmark

@@ -2,7 +2,7 @@ package io.quorate.engine.auth;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
@@ -50,7 +50,7 @@ public final class Authentication {
     /** The maximum number of callers that wait for a login. Anyone can present such a token. */
     static final int MAX_WAITERS = 4096;
 
-    private final StateMachine state;
+    private final StateReader state;
     private final TokenProvider tokenProvider;
     private final LongSupplier nanoTime;
     private final InstantSource wallClock;
@@ -96,7 +96,7 @@ public final class Authentication {
      * @param readIndex starts a ReadIndex request, which completes once that index is applied
      */
     public Authentication(
-            StateMachine state,
+            StateReader state,
             TokenConfig tokenConfig,
             long maxTokenBytes,
             LongSupplier nanoTime,
@@ -118,7 +118,7 @@ public final class Authentication {
      * @param maxWaitNanos how long a caller waits for this member to apply the login of its token
      */
     Authentication(
-            StateMachine state,
+            StateReader state,
             TokenProvider tokenProvider,
             LongSupplier nanoTime,
             InstantSource wallClock,
@@ -226,7 +226,7 @@ public final class Authentication {
     }
 
     private Caller requireSupported(Caller caller) {
-        if (caller.isExternal() && !state.protocol().supportsExternalUsers()) {
+        if (caller.isExternal() && state.protocol().isEtcdCompatible()) {
             throw EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception();
         }
         return caller;
@@ -338,14 +338,15 @@ public final class Authentication {
             }
             case AuthCommand.Disable disable -> invalidateAll();
             case AuthCommand.UserAdd add ->
-                    credentialRevisions.put(add.name(), state.auth().revision());
-            case AuthCommand.UserDelete(String name) -> {
+                    credentialRevisions.put(add.request().getName(), state.auth().revision());
+            case AuthCommand.UserDelete(var delete) -> {
+                String name = delete.getName();
                 credentialRevisions.remove(name);
                 tokenProvider.invalidate(name);
             }
             case AuthCommand.UserChangePassword change -> {
-                credentialRevisions.put(change.name(), state.auth().revision());
-                tokenProvider.invalidate(change.name());
+                credentialRevisions.put(change.request().getName(), state.auth().revision());
+                tokenProvider.invalidate(change.request().getName());
             }
             default -> {
                 // No other command issues or invalidates tokens.

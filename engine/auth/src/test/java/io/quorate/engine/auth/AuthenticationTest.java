@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
@@ -32,8 +32,8 @@ class AuthenticationTest {
     private static final long MAX_TOKEN_BYTES = 20_000;
     private static final long MAX_WAIT_NANOS = Duration.ofSeconds(7).toNanos();
 
-    private final StateMachine state =
-            StateMachine.open(
+    private final StateWriter state =
+            StateWriter.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
     private long nowNanos = Long.MAX_VALUE - MAX_WAIT_NANOS / 2;

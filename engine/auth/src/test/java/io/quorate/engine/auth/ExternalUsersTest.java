@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -54,8 +54,8 @@ class ExternalUsersTest {
     private static final byte[] KEY = {'k'};
     private static final byte[] EMPTY = {};
 
-    private final StateMachine state =
-            StateMachine.open(
+    private final StateWriter state =
+            StateWriter.open(
                     new MemoryStorageProvider()
                             .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
     private final List<Credentials> calls = new CopyOnWriteArrayList<>();
@@ -77,7 +77,7 @@ class ExternalUsersTest {
         apply(new AuthCommand.UserGrantRole("root", "root"));
         apply(new AuthCommand.RoleAdd("app"));
         var permission = new Permission(Permission.READWRITE, KEY, EMPTY);
-        apply(new AuthCommand.RoleGrantPermission("app", Optional.of(permission)));
+        apply(new AuthCommand.RoleGrantPermission("app", permission));
         apply(new AuthCommand.Enable());
     }
 
@@ -178,11 +178,11 @@ class ExternalUsersTest {
         }
         Caller alice = member.resolveCaller(token).join();
 
-        apply(new Command.Put(KEY, KEY, 0, false, false, false), alice);
+        apply(new Command.Put(KEY, KEY, 0), alice);
         apply(new AuthCommand.RoleGet("app"), alice);
         for (Command command :
                 List.of(
-                        new Command.DeleteRange(new byte[] {'x'}, EMPTY, false),
+                        new Command.DeleteRange(new byte[] {'x'}, EMPTY),
                         new AuthCommand.UserList(),
                         new AuthCommand.UserGet("first:alice"),
                         new AuthCommand.RoleGet("root"))) {
@@ -337,11 +337,10 @@ class ExternalUsersTest {
         login();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 2})
-    void externalUsersAreRejectedBelowProtocolVersion3(int version) {
+    @Test
+    void externalUsersAreRejectedAtProtocolVersion0() {
         String token = login();
-        setProtocol(version);
+        setProtocol(0);
 
         assertFails(EtcdError.EXTERNAL_USERS_UNSUPPORTED, member.resolveCaller(token)::join);
         assertFails(EtcdError.EXTERNAL_USERS_UNSUPPORTED, member.resolveCaller("bearer")::join);

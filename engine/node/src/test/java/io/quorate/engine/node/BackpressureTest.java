@@ -86,8 +86,7 @@ class BackpressureTest {
         try (TestMember member = startMember()) {
             log.stall();
             List<CompletableFuture<Result>> writes = putMany(member, 18);
-            var delete =
-                    member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l"), false));
+            var delete = member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
 
             log.release();
 
@@ -136,10 +135,9 @@ class BackpressureTest {
         try (var member = new TestMember(log, store).awaitReady()) {
             for (int i = 0; i < 20; i++) await(member.put("k" + i + VALUE, ""));
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
-            var delete =
-                    member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l"), false));
+            var delete = member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
             TestCluster.until(() -> !member.node.alarms().isEmpty());
-            assertEquals(20, member.node.state().keyCount());
+            assertEquals(20, member.node.state().kv().keyCount());
 
             member.node.close();
 
@@ -159,28 +157,18 @@ class BackpressureTest {
         try (var member = new TestMember(config, log, store).awaitReady()) {
             await(member.node.propose(new Command.LeaseGrant(7, 3600)));
             for (int i = 0; i < 20; i++) {
-                await(
-                        member.node.propose(
-                                new Command.Put(
-                                        bytes("k" + i + VALUE),
-                                        new byte[0],
-                                        7,
-                                        false,
-                                        false,
-                                        false)));
+                await(member.node.propose(new Command.Put(bytes("k" + i + VALUE), new byte[0], 7)));
             }
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
             await(member.put("small", "v"));
             await(member.node.propose(new Command.LeaseCheckpoint(List.of())));
 
-            var delete = new Command.DeleteRange(bytes("k"), bytes("l"), false);
-            var txn =
-                    new Command.Txn(
-                            List.of(), List.of(), List.of(new Command.DeleteRangeOp(delete)));
+            var delete = new Command.DeleteRange(bytes("k"), bytes("l"));
+            var txn = new Command.Txn(List.of(), List.of(), List.of(delete));
             for (Command command : List.of(delete, txn, new Command.LeaseRevoke(7))) {
                 assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(command)));
             }
-            await(member.node.propose(new Command.DeleteRange(bytes("small"), new byte[0], false)));
+            await(member.node.propose(new Command.DeleteRange(bytes("small"), new byte[0])));
             assertEquals(20, member.getAll().count());
 
             store.failCommitsWith(null);
@@ -188,7 +176,7 @@ class BackpressureTest {
                 member.tick();
                 return !member.node.propose(delete).isCompletedExceptionally();
             });
-            TestCluster.until(() -> member.node.state().keyCount() == 0);
+            TestCluster.until(() -> member.node.state().kv().keyCount() == 0);
         }
     }
 

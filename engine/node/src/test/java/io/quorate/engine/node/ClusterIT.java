@@ -42,7 +42,7 @@ final class ClusterIT {
                 }
                 i++;
             }
-            assertEquals(3, cluster.leader().node.state().members().size());
+            assertEquals(3, cluster.leader().node.state().membership().members().size());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -106,7 +106,7 @@ final class ClusterIT {
                             candidateLog,
                             TestCluster.openState(TestCluster.memoryProvider(), null));
             cluster.awaitReady();
-            until(() -> candidate.node.state().clusterVersion().isPresent());
+            until(() -> candidate.node.state().membership().clusterVersion().isPresent());
             Replica leader = cluster.leader();
             if (leader == candidate) {
                 Replica other = cluster.followers().getFirst();
@@ -330,7 +330,7 @@ final class ClusterIT {
                 TestMember.await(replica.node.readBarrier());
                 assertEquals(
                         List.of(7L),
-                        replica.node.state().members().stream()
+                        replica.node.state().membership().members().stream()
                                 .map(Member::id)
                                 .filter(id -> id == 7 || id == 8)
                                 .toList());

@@ -47,7 +47,9 @@ final class ForceNewClusterTest {
             assertEquals(clusterId, forcedReplica.node.clusterId());
             assertEquals(
                     List.of(id),
-                    forcedReplica.node.state().members().stream().map(Member::id).toList());
+                    forcedReplica.node.state().membership().members().stream()
+                            .map(Member::id)
+                            .toList());
             await(forcedReplica.put("key", "other"));
             forcedReplica.close();
 
@@ -108,7 +110,7 @@ final class ForceNewClusterTest {
             await(forcedReplica.node.ready());
             assertEquals("value", forcedReplica.get("key"));
             assertEquals("value", forcedReplica.get("late"));
-            assertEquals(1, forcedReplica.node.state().members().size());
+            assertEquals(1, forcedReplica.node.state().membership().members().size());
         }
     }
 }

@@ -55,7 +55,7 @@ class LeaseLoadTest {
             long expiryStart = System.nanoTime();
             long maxLatencyNanos = 0;
             long deadline = expiryStart + TimeUnit.MINUTES.toNanos(5);
-            while (!member.node.state().leases().isEmpty()) {
+            while (!member.node.state().leases().all().isEmpty()) {
                 assertTrue(System.nanoTime() - deadline < 0, "leases did not expire in time");
                 long start = System.nanoTime();
                 await(put(member, "other", 0));
@@ -71,8 +71,7 @@ class LeaseLoadTest {
     }
 
     private static CompletableFuture<Result> put(TestMember member, String key, long lease) {
-        return member.node.propose(
-                new Command.Put(bytes(key), bytes("v"), lease, false, false, false));
+        return member.node.propose(new Command.Put(bytes(key), bytes("v"), lease));
     }
 
     private static void trackRequest(

@@ -18,7 +18,7 @@ import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogIdentity;
@@ -56,17 +56,18 @@ final class PeerManagerTest {
         Peer connectingPeer = new Peer(2, List.of("http://member:2"));
         CompletableFuture<Optional<RejectionReason>> admissionResult = new CompletableFuture<>();
         RecordingTransport transport = new RecordingTransport();
-        try (StateMachine state =
-                StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
+        try (StateWriter state =
+                StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)))) {
             PeerManager peerManager =
                     new PeerManager(
                             new LogIdentity(7, 1),
                             List.of("http://member:1"),
                             state,
+                            state::beginInstall,
                             event -> {},
                             () -> {},
                             failure -> {},
-                            new ProtocolNegotiator(1, 2, 10, state),
+                            new ProtocolNegotiator(1, 3, 10, state),
                             identityGate(state, false),
                             new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                             new NodeMetrics(new MetricRegistry()).snapshots,
@@ -100,18 +101,19 @@ final class PeerManagerTest {
     void invalidMessagesDoNotReachRaft() throws Exception {
         List<RaftEvent> events = new ArrayList<>();
         List<PeerHandler> handlers = new ArrayList<>();
-        try (StateMachine state =
-                        StateMachine.open(
+        try (StateWriter state =
+                        StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
                         new PeerManager(
                                 new LogIdentity(7, 1),
                                 List.of("http://member:1"),
                                 state,
+                                state::beginInstall,
                                 events::add,
                                 () -> {},
                                 failure -> {},
-                                new ProtocolNegotiator(1, 2, 10, state),
+                                new ProtocolNegotiator(1, 3, 10, state),
                                 identityGate(state, false),
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
@@ -152,18 +154,19 @@ final class PeerManagerTest {
     void strangerCanReportTheRemovalOfAnEmptyMemberOnly(boolean restored) {
         List<PeerHandler> handlers = new ArrayList<>();
         var removed = new AtomicBoolean();
-        try (StateMachine state =
-                        StateMachine.open(
+        try (StateWriter state =
+                        StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager _ =
                         new PeerManager(
                                 new LogIdentity(7, 1),
                                 List.of("http://member:1"),
                                 state,
+                                state::beginInstall,
                                 event -> {},
                                 () -> removed.set(true),
                                 failure -> {},
-                                new ProtocolNegotiator(1, 2, 10, state),
+                                new ProtocolNegotiator(1, 3, 10, state),
                                 identityGate(state, restored),
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
@@ -182,18 +185,19 @@ final class PeerManagerTest {
         List<PeerHandler> handlers = new ArrayList<>();
         RecordingTransport transport = new RecordingTransport();
         List<String> urls = List.of("http://member:2");
-        try (StateMachine state =
-                        StateMachine.open(
+        try (StateWriter state =
+                        StateWriter.open(
                                 new MemoryStorageProvider().openState(TestStorage.env(null)));
                 PeerManager peerManager =
                         new PeerManager(
                                 new LogIdentity(7, 1),
                                 List.of("http://member:1"),
                                 state,
+                                state::beginInstall,
                                 event -> {},
                                 () -> {},
                                 failure -> {},
-                                new ProtocolNegotiator(1, 2, 10, state),
+                                new ProtocolNegotiator(1, 3, 10, state),
                                 identityGate(state, false),
                                 new DiskSpaceMonitor(1, List::of, alarm -> null, () -> {}),
                                 new NodeMetrics(new MetricRegistry()).snapshots,
@@ -217,7 +221,7 @@ final class PeerManagerTest {
     }
 
     /** Returns the gate of member 1 on a new data directory. */
-    private static IdentityGate identityGate(StateMachine state, boolean restored) {
+    private static IdentityGate identityGate(StateWriter state, boolean restored) {
         try (RaftLog log = TestCluster.openLog(new MemoryStorageProvider(), null)) {
             log.initialize(new LogIdentity(7, 1));
             if (restored) log.append(List.of(), new HardState(1, 0, 0)).join();

@@ -43,7 +43,7 @@ class ReplicationRoundTest {
         cluster.awaitReady();
         leader = cluster.leader();
         follower = cluster.followers().getFirst();
-        until(() -> leader.node.state().clusterVersion().isPresent());
+        until(() -> leader.node.state().membership().clusterVersion().isPresent());
         cluster.awaitTicks(5);
         cluster.stopTicks();
         TestMember.await(leader.put("key", "value"));

@@ -172,7 +172,7 @@ final class SnapshotIT {
                 }
             }
             // The persistent backends have the same data after a restart.
-            long hash = cluster.replicas.get("a").node.state().hashKv(0).hash();
+            long hash = cluster.replicas.get("a").node.state().kv().hashKv(0).hash();
             for (int i = 1; i < 3; i++) {
                 String name = String.valueOf((char) ('a' + i));
                 cluster.replicas.get(name).close();
@@ -181,7 +181,7 @@ final class SnapshotIT {
                         cluster.start(name, plugin, directory.resolve(plugin.name()));
                 await(restartedReplica.node.ready());
                 assertTrue(cluster.hashesMatch());
-                assertEquals(hash, restartedReplica.node.state().hashKv(0).hash());
+                assertEquals(hash, restartedReplica.node.state().kv().hashKv(0).hash());
                 assertEquals(3, restartedReplica.node.leaseIds().size());
             }
         }
@@ -483,12 +483,8 @@ final class SnapshotIT {
             cluster.network.isolate(isolatedFollower.id());
             await(leader.node.propose(new Command.LeaseGrant(77, 2)));
             await(leader.node.propose(new Command.LeaseGrant(78, 1000)));
-            await(
-                    leader.node.propose(
-                            new Command.Put(bytes("short"), bytes("x"), 77, false, false, false)));
-            await(
-                    leader.node.propose(
-                            new Command.Put(bytes("long"), bytes("x"), 78, false, false, false)));
+            await(leader.node.propose(new Command.Put(bytes("short"), bytes("x"), 77)));
+            await(leader.node.propose(new Command.Put(bytes("long"), bytes("x"), 78)));
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key299"));

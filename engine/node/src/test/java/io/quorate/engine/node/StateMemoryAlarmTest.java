@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Tests the alarm that keeps the replicated state within its share of the memory. */
@@ -39,11 +38,13 @@ class StateMemoryAlarmTest {
 
     @Test
     void fullStateStopsGrowthUntilKeysAreDeletedAndCompacted() {
-        for (int batch = 0; member.node.state().memoryBytes() <= memory.stateBytes(); batch++) {
+        for (int batch = 0;
+                member.node.state().storage().memoryBytes() <= memory.stateBytes();
+                batch++) {
             List<Command.Op> puts = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 String key = batch + "/" + i + "x".repeat(500);
-                puts.add(new Command.PutOp(TestMember.putCommand(key, "")));
+                puts.add(TestMember.putCommand(key, ""));
             }
             await(member.node.propose(new Command.Txn(List.of(), puts, List.of())));
         }
@@ -63,9 +64,9 @@ class StateMemoryAlarmTest {
         String capacity = "quorate_memory_capacity_bytes{share=\"state\"} ";
         assertTrue(member.metricsText().contains(capacity), member::metricsText);
 
-        await(member.node.propose(new Command.DeleteRange(bytes("\0"), bytes("\0"), false)));
+        await(member.node.propose(new Command.DeleteRange(bytes("\0"), bytes("\0"))));
         await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
-        assertTrue(member.node.state().memoryBytes() < memory.stateBytes() / 100);
+        assertTrue(member.node.state().storage().memoryBytes() < memory.stateBytes() / 100);
         await(member.node.propose(new Command.ClearAlarm(alarm)));
         await(member.put("k", "v"));
         assertEquals(List.of(), member.node.state().alarms());
@@ -123,8 +124,7 @@ class StateMemoryAlarmTest {
                 await(large.node.propose(new AuthCommand.RoleAdd("role" + i)));
                 await(
                         large.node.propose(
-                                new AuthCommand.RoleGrantPermission(
-                                        "role" + i, Optional.of(permission))));
+                                new AuthCommand.RoleGrantPermission("role" + i, permission)));
             }
             Command add = new AuthCommand.RoleAdd("extra");
             assertEquals(EtcdError.NO_SPACE, errorOf(large.node.propose(add)));

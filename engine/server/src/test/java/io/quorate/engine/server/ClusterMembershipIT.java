@@ -169,7 +169,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
             assertTrue(members.stream().noneMatch(m -> m.getIsLearner() || m.getID() == removedId));
         }
         await(() ->
-                servers.stream().map(s -> s.node().state().hashKv(0).hash()).distinct().count()
+                servers.stream().map(s -> s.node().state().kv().hashKv(0).hash()).distinct().count()
                         == 1);
     }
 

@@ -161,7 +161,7 @@ public abstract class ClusterTestBase {
         // A ready member has published its name, but the others may not have applied that yet.
         await(() ->
                 servers.stream()
-                        .flatMap(server -> server.node().state().members().stream())
+                        .flatMap(server -> server.node().state().membership().members().stream())
                         .noneMatch(member -> member.name().isEmpty()));
         return servers;
     }

@@ -38,10 +38,7 @@ import java.util.concurrent.CompletableFuture;
  * dirty pages.
  */
 public final class FileRaftLog implements RaftLog {
-    /**
-     * The on-disk format version. In format 2 the {@link WalHeadMarker} is mandatory. A log in
-     * format 1 gets a head marker at its next write.
-     */
+    /** The on-disk format version. */
     private static final int FORMAT = 2;
 
     private static final String PLUGIN_NAME = "file";
@@ -86,7 +83,7 @@ public final class FileRaftLog implements RaftLog {
             StorageEnv env,
             WalSettings settings,
             AutoCloseable directoryLock,
-            @Nullable WalHeadMarker headMarker,
+            WalHeadMarker headMarker,
             WalRecovery.Result recoveryResult)
             throws IOException {
         this.env = env;
@@ -154,15 +151,15 @@ public final class FileRaftLog implements RaftLog {
      * Verifies the marker files, or creates them. A new log writes its head marker, then its format
      * marker, then segments, so a crash cannot leave a later file without the earlier ones.
      *
-     * @return the head marker, which can be null only in format 1
+     * @return the head marker
      */
-    private static @Nullable WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
+    private static WalHeadMarker verifyOrCreateMarkers(FileIo io, Path directory)
             throws IOException {
         FormatMarker formatMarker = new FormatMarker(PLUGIN_NAME, StorageProvider.Part.LOG, FORMAT);
         WalHeadMarker head = WalHeadMarker.find(io, directory);
         if (FormatMarker.find(io, directory).isPresent()) {
-            int format = formatMarker.verifyOrCreate(io, directory);
-            if (head == null && format == FORMAT) throw missingFileError(directory, "*.head");
+            formatMarker.verifyOrCreate(io, directory);
+            if (head == null) throw missingFileError(directory, "*.head");
             DirectoryLock.recover(io, directory);
             return head;
         }

@@ -27,8 +27,8 @@ final class SegmentWriter {
     private final Consumer<WalSegment> onNewSegment;
 
     private @Nullable WalSegment currentSegment; // null until the first batch of a new log
-    // Null in a format 1 directory that has no head marker yet.
-    private @Nullable WalHeadMarker head;
+
+    private WalHeadMarker head;
     // Set after a failed roll: a newer segment may exist on disk that records the current segment's
     // end offset, so nothing more may be appended to the current segment.
     private boolean mustRoll;
@@ -45,7 +45,7 @@ final class SegmentWriter {
     SegmentWriter(
             StorageEnv env,
             SegmentPreallocator preallocator,
-            @Nullable WalHeadMarker head,
+            WalHeadMarker head,
             WalRecovery.Result recoveryResult,
             Consumer<WalSegment> onNewSegment) {
         this.env = env;
@@ -171,7 +171,7 @@ final class SegmentWriter {
 
     /** Updates the head marker to the current segment, before the first batch is written to it. */
     private void advanceHeadMarker(WalSegment segment) {
-        if (head != null && head.segmentId() == segment.id) return;
+        if (head.segmentId() == segment.id) return;
         WalHeadMarker newHeadMarker = new WalHeadMarker(segment.id, segment.bytes);
         try {
             newHeadMarker.write(env.io(), directory, head);

@@ -9,11 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
-import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.tck.SimulatedDisk;
 import io.quorate.spi.storage.tck.TestStorageEnv;
 
@@ -50,24 +48,6 @@ class WalHeadMarkerTest {
             for (int i = 0; i < 100; i++) append(log, 10);
             assertEquals(100, fsyncCount.get());
         }
-    }
-
-    @Test
-    void formatOneLogGetsHeadMarkerOnNextAppend() throws IOException {
-        try (RaftLog log = open(disk)) {
-            append(log, 10);
-        }
-        for (Path file : disk.list(DIRECTORY)) if (WalSegment.parseId(file) == 0) disk.delete(file);
-        new FormatMarker("file", Part.LOG, 1).verifyOrCreate(disk, DIRECTORY);
-        try (RaftLog log = open(disk)) {
-            assertEquals(1, log.lastIndex());
-            append(log, 10);
-        }
-        disk.delete(DIRECTORY.resolve(WalSegment.fileName(1)));
-        String message =
-                assertThrows(StorageException.CorruptionException.class, () -> open(disk))
-                        .getMessage();
-        assertTrue(message.contains("the newest segment of the Raft log, is missing"), message);
     }
 
     /** An interrupted copy into a preallocated file produces this kind of corruption. */

@@ -68,12 +68,12 @@ record NodeSource(Node node, RaftLog log) implements BackupSource {
 
     @Override
     public long stateBytes() {
-        return node.state().sizeInUse();
+        return node.state().storage().sizeInUse();
     }
 
     @Override
     public Snapshot openSnapshot() {
-        return new ViewSnapshot(node.state().view());
+        return new ViewSnapshot(node.state().storage().view());
     }
 
     private record ViewSnapshot(ReadView view) implements Snapshot {

@@ -2,7 +2,7 @@ package io.quorate.engine.node.admission;
 
 import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.node.raft.ProposalTimeline;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
 import io.quorate.engine.state.command.Command;
@@ -36,7 +36,7 @@ public final class AdmissionGate {
                 Command command, Caller caller, @Nullable ProposalTimeline timeline);
     }
 
-    private final StateMachine state;
+    private final StateReader state;
     private final EtcdMemberDetector etcdMembers;
     private final Supplier<CompletableFuture<Void>> readBarrier;
     private final Sink proposer;
@@ -44,7 +44,7 @@ public final class AdmissionGate {
 
     /** Creates a gate that passes on every command until it is {@linkplain #enable enabled}. */
     public AdmissionGate(
-            StateMachine state,
+            StateReader state,
             EtcdMemberDetector etcdMembers,
             Supplier<CompletableFuture<Void>> readBarrier,
             Sink proposer) {
@@ -133,7 +133,9 @@ public final class AdmissionGate {
 
     private void requirePermission(Command command, Caller caller) {
         AuthState auth = state.auth();
-        if (auth.enabled()) new CommandAuthorizer(auth, caller, state::leaseKeys).require(command);
+        if (auth.enabled()) {
+            new CommandAuthorizer(auth, caller, state.leases()::keys).require(command);
+        }
     }
 
     private void requireNoEtcdMember() {

@@ -23,7 +23,7 @@ import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.state.EtcdCompatibility;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.UnsupportedEntryException;
@@ -67,7 +67,7 @@ public final class ApplyLoop implements EventLoop {
 
     private final Mailbox<Work> mailbox = new Mailbox<>();
     private final Deque<Work> pendingWork = new ArrayDeque<>();
-    private final StateMachine state;
+    private final StateWriter state;
     private final EtcdCompatibility compatibility;
     private final PendingProposals proposals;
     private final Checkpointer checkpointer;
@@ -117,7 +117,7 @@ public final class ApplyLoop implements EventLoop {
      *     the disk full
      */
     public ApplyLoop(
-            StateMachine state,
+            StateWriter state,
             PendingProposals proposals,
             Checkpointer checkpointer,
             ApplyObserver observer,
@@ -201,7 +201,7 @@ public final class ApplyLoop implements EventLoop {
     }
 
     private boolean canCompact() {
-        return state.isCompactionPending()
+        return state.kv().isCompactionPending()
                 && (compactionUrgent || !compactionPaused)
                 && !commitDeferred;
     }
@@ -516,14 +516,14 @@ public final class ApplyLoop implements EventLoop {
     private void complete(Completion completion) {
         if (completion.rejection != null) {
             proposals.reject(completion.proposal, completion.rejection);
-        } else if (completion.proposal.command()
-                        instanceof Command.Compact(var revision, var physical)
-                && physical) {
+        } else if (completion.proposal.command() instanceof Command.Compact(var compact)
+                && compact.getPhysical()) {
             // A physical compaction completes when the records are deleted, which may take longer
             // than the request timeout.
             if (!proposals.detach(completion.proposal)) return;
             CompletableFuture<Result> future = completion.proposal.future();
-            state.whenCompacted(revision)
+            state.kv()
+                    .whenCompacted(compact.getRevision())
                     .whenComplete((done, thrown) -> {
                         if (thrown == null) future.complete(completion.result);
                         else future.completeExceptionally(EtcdError.STOPPED.exception());

@@ -130,8 +130,8 @@ final class LazyTxnDecoder {
         return in;
     }
 
-    private static Command.Compare decodeCompare(byte[] data, int offset) throws IOException {
-        return CommandCodec.decode(COMPARE_PARSER.parseFrom(open(data, offset)));
+    private static Compare decodeCompare(byte[] data, int offset) throws IOException {
+        return COMPARE_PARSER.parseFrom(open(data, offset));
     }
 
     /**
@@ -158,10 +158,10 @@ final class LazyTxnDecoder {
                 isTxn = false;
             }
         }
-        if (isTxn) return new Command.TxnOp(requireNonNull(nested).build());
+        if (isTxn) return requireNonNull(nested).build();
         CodedInputStream rest = CodedInputStream.newInstance(otherFields.toByteArray());
         rest.setRecursionLimit(CommandCodec.MAX_MESSAGE_DEPTH);
-        return CommandCodec.decode(OP_PARSER.parseFrom(rest));
+        return Command.Op.of(OP_PARSER.parseFrom(rest));
     }
 
     private static <T> List<T> lazyList(

@@ -32,7 +32,7 @@ final class ClusterIdentity {
         BOOTSTRAPPED,
         /** It was empty, and the member joined a running cluster. */
         JOINED,
-        /** It already had data: from a restore, from etcd or from an earlier build. */
+        /** It already had data: from a restore or from etcd. */
         IMPORTED
     }
 

@@ -131,8 +131,7 @@ public final class FirstStartValidator {
         // The bootstrap rejects a cluster ID that differs from the stored one.
         return new ExistingCluster(
                 probedCluster.map(ExistingCluster::clusterId).orElse(identity.clusterId()),
-                members,
-                probedCluster.filter(ExistingCluster::legacyLog).isPresent());
+                members);
     }
 
     private static IllegalArgumentException peerUrlMismatchError(

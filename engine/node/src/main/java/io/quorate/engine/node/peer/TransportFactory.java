@@ -28,11 +28,6 @@ public interface TransportFactory {
         return false;
     }
 
-    /** Returns whether a member is currently reached through etcd's peer protocol. Thread-safe. */
-    default boolean usesEtcdProtocol(long peerId) {
-        return supportsEtcdPeers();
-    }
-
     /** Returns the snapshot format for cluster protocol version 0. */
     default SnapshotFormat etcdSnapshotFormat() {
         return SnapshotFormat.NATIVE;

@@ -9,7 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.TestCluster;
 import io.quorate.engine.state.command.AuthCommand;
@@ -31,7 +34,6 @@ import org.junit.jupiter.api.Timeout;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -79,11 +81,16 @@ class AdmissionGateTest {
     @Test
     void bothBranchesOfNestedTransactionsAreReviewed() {
         enable(NEVER, this::rejectAll);
-        var touch = new Command.PutOp(new Command.Put(bytes("b"), NONE, 7, false, true, false));
-        var delete =
-                new Command.DeleteRangeOp(new Command.DeleteRange(bytes("c"), bytes("d"), false));
-        var nested = new Command.TxnOp(txn(List.of(touch), List.of(delete)));
-        Command txn = txn(List.of(new Command.PutOp(putCommand("a", "1"))), List.of(nested));
+        var touch =
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("b"))
+                                .setLease(7)
+                                .setIgnoreValue(true)
+                                .build());
+        var delete = new Command.DeleteRange(bytes("c"), bytes("d"));
+        var nested = txn(List.of(touch), List.of(delete));
+        Command txn = txn(List.of(putCommand("a", "1")), List.of(nested));
         assertEquals(EtcdError.ADMISSION_DENIED, errorOf(node.propose(txn)));
         assertEquals(
                 "[PUT a, TOUCH b (expires), DELETE c to d]",
@@ -176,10 +183,7 @@ class AdmissionGateTest {
         Caller alice = enableAuth();
         enable(NEVER, this::rejectAll);
         Command put = putCommand("other", "1");
-        Command txn =
-                txn(
-                        List.of(new Command.PutOp(putCommand("own", "1"))),
-                        List.of(new Command.PutOp(putCommand("other", "1"))));
+        Command txn = txn(List.of(putCommand("own", "1")), List.of(putCommand("other", "1")));
         assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.propose(put, alice)));
         assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.propose(txn, alice)));
         assertEquals(EtcdError.USER_EMPTY, errorOf(node.propose(put)));
@@ -233,7 +237,7 @@ class AdmissionGateTest {
 
     private static Command grant(String key) {
         return new AuthCommand.RoleGrantPermission(
-                "writer", Optional.of(new Permission(Permission.READWRITE, bytes(key), NONE)));
+                "writer", new Permission(Permission.READWRITE, bytes(key), NONE));
     }
 
     private Caller enableAuth() {

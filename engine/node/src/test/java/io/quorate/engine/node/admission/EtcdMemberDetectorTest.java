@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.TestStorage;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.compat.EtcdApplySettings;
@@ -37,8 +37,8 @@ class EtcdMemberDetectorTest {
     /** The result of a write that reaches the proposer. */
     private static final EtcdError PROPOSED = EtcdError.TIMEOUT;
 
-    private final StateMachine state =
-            StateMachine.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
+    private final StateWriter state =
+            StateWriter.open(new MemoryStorageProvider().openState(TestStorage.env(null)));
     // A peer without an entry does not respond.
     private final Map<Long, Boolean> runsEtcd = new HashMap<>();
     private final AdmissionGate gate =
@@ -56,7 +56,7 @@ class EtcdMemberDetectorTest {
 
     @BeforeEach
     void startCluster() {
-        state.initializeProtocol(EtcdApplySettings.DEFAULT);
+        state.setEtcdSettings(EtcdApplySettings.DEFAULT);
         for (long id = 1; id <= 3; id++) {
             var member = new Member(id, "", List.of("http://p" + id + ":2380"), List.of(), false);
             apply(new Command.MemberAdd(member));

@@ -54,18 +54,18 @@ class ExternalUserCodecTest {
 
     @Test
     void rolesSurviveEveryPathThroughTheCodec() throws InvalidProtocolBufferException {
-        var put = new Command.Put(KEY, KEY, 0, false, false, false);
+        var put = new Command.Put(KEY, KEY, 0);
         Command.Op range = new Command.RangeOp(RangeQuery.single(KEY));
         for (Command command :
                 List.of(
                         put,
-                        new Command.Txn(List.of(), List.of(new Command.PutOp(put)), List.of()),
+                        new Command.Txn(List.of(), List.of(put), List.of()),
                         // Decoded lazily, without unknown fields.
                         new Command.Txn(
                                 List.of(), Collections.nCopies(1 << 16, range), List.of()))) {
             byte[] data =
                     CommandCodec.withRequiredProtocol(
-                            CommandCodec.encode(1, command, ALICE), ClusterProtocol.LEGACY);
+                            CommandCodec.encode(1, command, ALICE), ClusterProtocol.NATIVE);
 
             assertEquals(3, CommandCodec.requiredProtocol(data));
             assertTrue(CommandCodec.fitsInMemory(data, 1 << 30));

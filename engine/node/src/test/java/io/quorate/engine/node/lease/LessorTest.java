@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.runtime.Workers;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
@@ -65,7 +65,7 @@ class LessorTest {
         // The old leader resumes and finds the lease expired. It does not know that it was deposed.
         memberA.lessor.tick();
         assertEquals(new Proposal(new Command.LeaseRevoke(7), 1), memberA.takeRejectedProposal());
-        assertTrue(memberB.state.lease(7).isPresent());
+        assertTrue(memberB.state.leases().get(7).isPresent());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 10, 10)), await(memberB.lessor.timeToLive(7)));
         // The old leader cannot renew the lease, because a quorum does not confirm its leadership.
@@ -178,8 +178,8 @@ class LessorTest {
         advanceClock(Duration.ofSeconds(11));
         memberA.lessor.tick();
         assertEquals(new Proposal(new Command.LeaseRevoke(7), 2), memberA.takeAcceptedProposal());
-        assertTrue(memberA.state.lease(7).isEmpty());
-        assertTrue(memberB.state.lease(7).isEmpty());
+        assertTrue(memberA.state.leases().get(7).isEmpty());
+        assertTrue(memberB.state.leases().get(7).isEmpty());
     }
 
     @Test
@@ -224,8 +224,8 @@ class LessorTest {
     private record Proposal(Command command, long term) {}
 
     private final class Member implements Lessor.Host {
-        final StateMachine state =
-                StateMachine.open(
+        final StateWriter state =
+                StateWriter.open(
                         new MemoryStorageProvider()
                                 .openState(TestStorageEnv.forDirectory(Path.of("unused"))));
         final LinkedBlockingQueue<Proposal> rejectedProposals = new LinkedBlockingQueue<>();

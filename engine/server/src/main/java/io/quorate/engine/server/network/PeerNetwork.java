@@ -139,13 +139,6 @@ public final class PeerNetwork implements TransportFactory {
         return openedTransport;
     }
 
-    @Override
-    public boolean usesEtcdProtocol(long peerId) {
-        return transport instanceof FallbackTransport withFallback
-                ? withFallback.usesFallback(peerId)
-                : supportsEtcdPeers();
-    }
-
     /** Sets the node that has opened the transport. */
     public void nodeStarted(Node startedNode) {
         node = startedNode;
@@ -159,7 +152,8 @@ public final class PeerNetwork implements TransportFactory {
     private boolean admitsUnknownPeer(long memberId) {
         Node startedNode = node;
         return startedNode != null
-                && (startedNode.leader() == 0 || startedNode.state().isRemovedMember(memberId));
+                && (startedNode.leader() == 0
+                        || startedNode.state().membership().isRemoved(memberId));
     }
 
     @Override

@@ -18,7 +18,7 @@ import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberLock;
 import io.quorate.engine.server.storage.MemberReplacement;
 import io.quorate.engine.server.storage.ProgressLog;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.spi.storage.HardState;
@@ -148,7 +148,7 @@ public final class MemberRollback {
     /** Recovers from a crash as a starting member would, and checks the protocol version. */
     private CheckedMember recoverAndCheck() throws IOException {
         try (StoppedMember member = openMember();
-                StateMachine state = StateMachine.open(member.state())) {
+                StateWriter state = StateWriter.open(member.state())) {
             RaftLog log = member.log();
             if (log.lastIndex() == 0 && state.applied().index() == 0) {
                 throw new ConfigException(
@@ -175,7 +175,7 @@ public final class MemberRollback {
             }
             return new CheckedMember(
                     identity,
-                    state.clusterVersion(),
+                    state.membership().clusterVersion(),
                     new MemberDescriptor(
                             member.logPlugin().name(),
                             member.statePlugin().name(),

@@ -132,7 +132,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
 
     private static Set<String> memberNames(EtcdServer server) {
         Set<String> names = new TreeSet<>();
-        server.node().state().members().forEach(member -> names.add(member.name()));
+        server.node().state().membership().members().forEach(member -> names.add(member.name()));
         return names;
     }
 }

@@ -57,7 +57,7 @@ class DiscoveryPluginTest {
         try (EtcdServer server = EtcdServer.start(config("plugins", Map.of("region", "eu")))) {
             server.ready().get(60, TimeUnit.SECONDS);
             assertEquals(id, server.node().memberId());
-            assertEquals("a", server.node().state().members().getFirst().name());
+            assertEquals("a", server.node().state().membership().members().getFirst().name());
         }
         try (EtcdServer server = EtcdServer.start(config("none", Map.of()))) {
             server.ready().get(60, TimeUnit.SECONDS);

@@ -21,7 +21,7 @@ import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.server.LiveMember;
 import io.quorate.engine.server.config.ServerConfig.Storage;
-import io.quorate.engine.state.StateMachine;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.v2store.V2Node;
 import io.quorate.engine.v2store.V2Result;
 import io.quorate.spi.storage.StorageException;
@@ -126,9 +126,9 @@ class SnapshotRestoreIT {
             source.saveSnapshot(snapshot);
         }
         try (BoltFile file = BoltFile.open(snapshot);
-                StateMachine state = StateMachine.open(new BoltStateStore(file))) {
-            assertEquals(hash, state.hashKv(0).hash());
-            assertEquals(30, state.hashKv(0).compactRevision());
+                StateWriter state = StateWriter.open(new BoltStateStore(file))) {
+            assertEquals(hash, state.kv().hashKv(0).hash());
+            assertEquals(30, state.kv().hashKv(0).compactRevision());
         }
     }
 
@@ -190,7 +190,7 @@ class SnapshotRestoreIT {
                                 Optional.empty(),
                                 Map.of(),
                                 Duration.ofSeconds(10));
-                StateMachine state = StateMachine.open(offlineState.store())) {
+                StateWriter state = StateWriter.open(offlineState.store())) {
             var found = (V2Result.Found) state.v2Store().get("/1/message");
             assertEquals("<b> & \"ü\" 😀", ((V2Node.File) found.node()).value());
             assertEquals(50, state.v2Store().index());

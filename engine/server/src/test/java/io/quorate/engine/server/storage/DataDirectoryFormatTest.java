@@ -35,10 +35,12 @@ import java.util.zip.ZipInputStream;
  */
 @Timeout(120)
 class DataDirectoryFormatTest {
+    private static final int OLDEST_FORMAT = 2;
+
     @TempDir Path directory;
 
     static Stream<Arguments> fixtures() {
-        return IntStream.rangeClosed(1, MemberDescriptor.FORMAT)
+        return IntStream.rangeClosed(OLDEST_FORMAT, MemberDescriptor.FORMAT)
                 .boxed()
                 .flatMap(format ->
                         Stream.of("file", "xodus").map(name -> Arguments.of(format, name)));
@@ -74,7 +76,7 @@ class DataDirectoryFormatTest {
     })
     void unusableDescriptorIsRejectedByServerAndTools(String content, String expected)
             throws IOException {
-        MemberLayout layout = unpack(1, "file");
+        MemberLayout layout = unpackWithoutGuard();
         Files.writeString(MemberDescriptor.file(layout.memberDir()), content);
         assertRejected(expected);
         assertThrows(ConfigException.class, () -> DataDirectory.requireQuorateFormat(directory));
@@ -82,10 +84,10 @@ class DataDirectoryFormatTest {
         assertFalse(Files.exists(layout.walDir()));
     }
 
-    /** etcd used to start as an empty member on a directory of format 1. */
+    /** etcd starts as an empty member on a directory whose guard has been removed. */
     @Test
     void directoryWithDataOfBothProgramsIsRejectedUntilOneIsMoved() throws Exception {
-        Path walDir = Files.createDirectory(unpack(1, "file").walDir());
+        Path walDir = Files.createDirectory(unpackWithoutGuard().walDir());
         Path segment = Files.createFile(walDir.resolve("0000000000000000-0000000000000000.wal"));
         assertRejected("holds data of both Quorate and etcd");
         Files.delete(segment);
@@ -99,6 +101,12 @@ class DataDirectoryFormatTest {
                 assertThrows(ConfigException.class, () -> new LiveMember(directory, "file").close())
                         .getMessage();
         assertTrue(message.contains(expected), message);
+    }
+
+    private MemberLayout unpackWithoutGuard() throws IOException {
+        MemberLayout layout = unpack(MemberDescriptor.FORMAT, "file");
+        Files.move(layout.walDir(), directory.resolve("moved-guard"));
+        return layout;
     }
 
     private MemberLayout unpack(int format, String plugin) throws IOException {

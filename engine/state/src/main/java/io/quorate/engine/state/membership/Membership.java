@@ -1,6 +1,5 @@
 package io.quorate.engine.state.membership;
 
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
@@ -70,7 +69,7 @@ public final class Membership {
 
     /**
      * Returns the members that would result from applying the changes, without modifying this
-     * instance; see {@link StateMachine#membersAfter}.
+     * instance. Changes that would be rejected are ignored.
      */
     public List<Member> membersAfter(List<Command> changes, int maxLearners) {
         Membership copy = new Membership(this);

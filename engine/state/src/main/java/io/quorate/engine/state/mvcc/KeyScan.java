@@ -1,6 +1,5 @@
 package io.quorate.engine.state.mvcc;
 
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.model.KeySpan;
@@ -11,7 +10,7 @@ import java.util.function.Predicate;
 
 /**
  * Direct access to the key index at one revision, for queries that etcd's API does not offer. An
- * instance is valid only within {@link StateMachine#scan}, on the calling thread. It performs no
+ * instance is valid only within the query that receives it, on the calling thread. It performs no
  * permission checks.
  */
 public final class KeyScan {

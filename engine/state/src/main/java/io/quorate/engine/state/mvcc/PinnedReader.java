@@ -59,7 +59,11 @@ public final class PinnedReader implements AutoCloseable {
                     when deferred != null ->
                     new Result.DeleteRange(revision, count, open(deferred).toList());
             case Result.Txn(long revision, boolean succeeded, var results) ->
-                    new Result.Txn(revision, succeeded, results.stream().map(this::load).toList());
+                    new Result.Txn(
+                            revision,
+                            succeeded,
+                            results.stream().map(op -> (Result.OpResult) load(op)).toList());
+            case Result.RangeOpResult(var range) -> new Result.RangeOpResult(load(range));
             default -> result;
         };
     }
@@ -70,16 +74,6 @@ public final class PinnedReader implements AutoCloseable {
         RangeScan scan = RangeScan.of(this, result.deferred());
         List<KeyValue> kvs = new RangeCursor(scan, LOAD_SORT_BUFFER_BYTES).toList();
         return new RangeResult(result.revision(), kvs, scan.more(), result.count());
-    }
-
-    private Result.OpResult load(Result.OpResult result) {
-        return switch (result) {
-            case Result.RangeOpResult(var range) -> new Result.RangeOpResult(load(range));
-            case Result.PutOpResult(var put) -> new Result.PutOpResult((Result.Put) load(put));
-            case Result.DeleteRangeOpResult(var delete) ->
-                    new Result.DeleteRangeOpResult((Result.DeleteRange) load(delete));
-            case Result.TxnOpResult(var txn) -> new Result.TxnOpResult((Result.Txn) load(txn));
-        };
     }
 
     private RangeCursor open(DeferredRange range) {

@@ -3,6 +3,7 @@ package io.quorate.engine.state.mvcc;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.FairYield;
+import io.quorate.api.proto.RangeRequest.SortTarget;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
@@ -133,7 +134,7 @@ public final class RangeScan {
     }
 
     boolean sortsByValue() {
-        return query().sortTarget() == RangeQuery.SortTarget.VALUE;
+        return query().request().getSortTarget() == SortTarget.VALUE;
     }
 
     /** Returns the version of a key that an earlier scan has visited. */

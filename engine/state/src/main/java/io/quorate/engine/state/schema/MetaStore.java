@@ -15,6 +15,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * small records. The apply thread writes, and any thread reads.
  */
 public final class MetaStore {
+    /**
+     * The index of the v2 store when auth was enabled. etcd has no such record, so it is excluded
+     * from the hash.
+     */
+    public static final String AUTH_ENABLED_AT_KEY = "authEnabledAt";
+
     private final Map<String, byte[]> values = new ConcurrentHashMap<>();
 
     public MetaStore(ReadView view) {

@@ -54,14 +54,9 @@ class AlarmStoreTest {
         fixture.assertRejected(EtcdError.NO_SPACE, Requests.put("c", "1"));
         fixture.assertRejected(
                 EtcdError.NO_SPACE,
-                new Command.Txn(
-                        List.of(), List.of(), List.of(new Command.PutOp(Requests.put("c", "1")))));
+                new Command.Txn(List.of(), List.of(), List.of(Requests.put("c", "1"))));
         fixture.delete("a");
-        fixture.txn(
-                new Command.Txn(
-                        List.of(),
-                        List.of(new Command.DeleteRangeOp(Requests.delete("b"))),
-                        List.of()));
+        fixture.txn(new Command.Txn(List.of(), List.of(Requests.delete("b")), List.of()));
         fixture.compact(4);
         assertEquals("", fixture.content(0));
 
@@ -161,32 +156,24 @@ class AlarmStoreTest {
         assertEquals(261, QuotaCost.of(largePut));
         assertEquals(0, QuotaCost.of(Requests.delete("a")));
         assertEquals(0, QuotaCost.of(Requests.compact(3)));
-        Command.Txn nestedTxn =
-                new Command.Txn(
-                        List.of(),
-                        List.of(new Command.PutOp(smallPut), new Command.PutOp(largePut)),
-                        List.of());
+        Command.Txn nestedTxn = new Command.Txn(List.of(), List.of(smallPut, largePut), List.of());
         assertEquals(519, QuotaCost.of(nestedTxn));
         assertEquals(
                 519,
-                QuotaCost.of(
-                        new Command.Txn(
-                                List.of(),
-                                List.of(new Command.PutOp(largePut)),
-                                List.of(new Command.TxnOp(nestedTxn)))));
+                QuotaCost.of(new Command.Txn(List.of(), List.of(largePut), List.of(nestedTxn))));
     }
 
     @Test
     @Tag("MA-20")
     @Tag("MA-21")
     void downgradeStateSurvivesRestart() {
-        assertEquals(DowngradeInfo.NONE, fixture.state.downgrade());
+        assertEquals(DowngradeInfo.NONE, fixture.state.membership().downgrade());
         DowngradeInfo downgrade = new DowngradeInfo(true, "3.6.0");
         fixture.apply(new Command.Downgrade(downgrade));
         fixture.restart();
-        assertEquals(downgrade, fixture.state.downgrade());
+        assertEquals(downgrade, fixture.state.membership().downgrade());
         fixture.apply(new Command.Downgrade(DowngradeInfo.NONE));
         fixture.restart();
-        assertEquals(DowngradeInfo.NONE, fixture.state.downgrade());
+        assertEquals(DowngradeInfo.NONE, fixture.state.membership().downgrade());
     }
 }

@@ -12,8 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.FakeStateStore;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.mvcc.KvHash;
@@ -45,7 +45,7 @@ class ConcurrentReadTest {
     private final FakeStateStore store = new FakeStateStore();
 
     /** Caching is disabled, so that readers always use the store. */
-    private final StateMachine state = StateMachine.open(store, new StateOptions(0, 0));
+    private final StateWriter state = StateWriter.open(store, new StateOptions(0, 0));
 
     private volatile boolean finished;
 
@@ -77,7 +77,7 @@ class ConcurrentReadTest {
             if (random.nextInt(5) == 0) state.apply(Requests.delete("k", "l"), position);
             else state.apply(putAll("" + i), position);
             if (random.nextInt(4) == 0) state.commit(Durability.LAZY).join();
-            if (state.isCompactionPending()) state.compactStep(1 + random.nextInt(8));
+            if (state.kv().isCompactionPending()) state.compactStep(1 + random.nextInt(8));
             else if (random.nextInt(10) == 0) compact(new LogPosition(i, 1), random);
         }
         return null;
@@ -85,14 +85,14 @@ class ConcurrentReadTest {
 
     private void compact(LogPosition position, Random random) {
         long compactRevision = state.revision() - random.nextInt(8);
-        if (compactRevision > state.compactRevision()) {
+        if (compactRevision > state.kv().compactRevision()) {
             state.apply(Requests.compact(compactRevision), position);
         }
     }
 
     private static Command.Txn putAll(String value) {
         List<Command.Op> puts = new ArrayList<>();
-        for (int i = 0; i < KEY_COUNT; i++) puts.add(op(put("k" + i, value)));
+        for (int i = 0; i < KEY_COUNT; i++) puts.add(put("k" + i, value));
         return txn(List.of(), puts, List.of());
     }
 
@@ -115,7 +115,7 @@ class ConcurrentReadTest {
                 assertEquals(EtcdError.COMPACTED, e.error());
                 assertTrue(requestedRevision > 0, "a read at the current revision was rejected");
                 assertTrue(
-                        requestedRevision < state.compactRevision(),
+                        requestedRevision < state.kv().compactRevision(),
                         "a revision that is not compacted was rejected");
             }
         }
@@ -123,7 +123,8 @@ class ConcurrentReadTest {
     }
 
     private void assertRangeIsAtomic(long requestedRevision, long minRevision) {
-        RangeResult result = state.range(range("k", "l").atRevision(requestedRevision).build());
+        RangeResult result =
+                state.kv().range(range("k", "l").atRevision(requestedRevision).build());
         assertTrue(result.revision() >= minRevision);
         assertAtomic(result, requestedRevision > 0 ? requestedRevision : result.revision());
     }
@@ -145,7 +146,7 @@ class ConcurrentReadTest {
     private void assertTxnReadsOneRevision(long requestedRevision) {
         Command.Op rangeOp = op(range("k", "l").atRevision(requestedRevision).build());
         Command.Op getOp = op(get("k3").atRevision(requestedRevision).build());
-        Result.Txn result = state.txn(txn(List.of(), List.of(rangeOp, getOp), List.of()));
+        Result.Txn result = state.kv().txn(txn(List.of(), List.of(rangeOp, getOp), List.of()));
         RangeResult first = ((Result.RangeOpResult) result.results().get(0)).range();
         RangeResult second = ((Result.RangeOpResult) result.results().get(1)).range();
         assertAtomic(first, requestedRevision > 0 ? requestedRevision : first.revision());
@@ -158,11 +159,13 @@ class ConcurrentReadTest {
 
     private void assertCountsAreAtomic(long requestedRevision) {
         long count =
-                state.range(range("k", "l").atRevision(requestedRevision).countOnly().build())
+                state.kv()
+                        .range(range("k", "l").atRevision(requestedRevision).countOnly().build())
                         .count();
         assertTrue(count == 0 || count == KEY_COUNT, "counted " + count);
         long limitedCount =
-                state.range(
+                state.kv()
+                        .range(
                                 new Requests.QueryBuilder()
                                         .key("k")
                                         .end("l")
@@ -175,9 +178,9 @@ class ConcurrentReadTest {
 
     /** Verifies that the same hash revision and compact revision give the same hash. */
     private void assertHashIsStable(long requestedRevision) {
-        KvHash first = state.hashKv(requestedRevision);
+        KvHash first = state.kv().hashKv(requestedRevision);
         if (requestedRevision == 0) return;
-        KvHash second = state.hashKv(requestedRevision);
+        KvHash second = state.kv().hashKv(requestedRevision);
         if (first.compactRevision() == second.compactRevision()) {
             assertEquals(first.hash(), second.hash());
         }

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.schema.KeyValueCodec;
 
@@ -46,8 +46,8 @@ class WatchCompactionTest {
     private final StateMachineFixture fixture = new StateMachineFixture();
     private final Queue<Runnable> dispatcherTasks = new ArrayDeque<>();
     private final List<Reader> readers = new ArrayList<>();
-    private final StateMachine state =
-            StateMachine.open(fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
+    private final StateWriter state =
+            StateWriter.open(fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
 
     /** The current values, by key without its padding. */
     private final Map<String, String> values = new TreeMap<>();
@@ -147,7 +147,7 @@ class WatchCompactionTest {
     /** Compacts to the current revision, and runs all threads in a random order until it ends. */
     private void compactWhileReading(Random random) {
         compact();
-        while (state.isCompactionPending()) {
+        while (state.kv().isCompactionPending()) {
             state.compactStep(1000);
             fixture.commit();
             if (random.nextInt(4) == 0) dispatch();
@@ -172,10 +172,10 @@ class WatchCompactionTest {
         List<Command.Op> ops = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             String key = "k%03d".formatted(i);
-            var put = new Command.Put(bytes(key + PADDING), bytes(key), lease, false, false, false);
+            var put = new Command.Put(bytes(key + PADDING), bytes(key), lease);
             expect(key, values.put(key, key));
             if (inOneRevision) {
-                ops.add(Requests.op(put));
+                ops.add(put);
             } else {
                 fixture.apply(put);
                 fixture.commit();

@@ -12,9 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.state.Requests;
-import io.quorate.engine.state.StateMachine;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.schema.KeyValueCodec;
@@ -44,7 +44,7 @@ class WatchMemoryTest {
 
     WatchMemoryTest() {
         fixture.state =
-                StateMachine.open(
+                StateWriter.open(
                         fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
         hub = fixture.state.watches();
     }
@@ -54,7 +54,7 @@ class WatchMemoryTest {
         clients.forEach(WatchClient::close);
         assertEquals(0, responses.usedBytes());
         assertEquals(0, budget.connections().usedBytes());
-        assertEquals(0, fixture.state.pins().count());
+        assertEquals(0, fixture.state.kv().pins().count());
         assertEquals(0, hub.pendingEventCount());
         assertEquals(0, hub.slowWatcherCount());
         fixture.close();

@@ -13,6 +13,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.command.Command;
@@ -90,12 +93,11 @@ class WatchTest {
         for (int i = 0; i < 3; i++) fixture.put("d" + i, "x");
         client.watch("a", "z", 0);
         client.watch("b", 0);
-        Command.Op nested =
-                op(txn(List.of(), List.of(op(put("e", "5")), op(put("b", "6"))), List.of()));
+        Command.Op nested = txn(List.of(), List.of(put("e", "5"), put("b", "6")), List.of());
         fixture.txn(
                 txn(
                         List.of(),
-                        List.of(op(put("c", "1")), op(delete("d", "e")), op(put("a", "2")), nested),
+                        List.of(put("c", "1"), delete("d", "e"), put("a", "2"), nested),
                         List.of()));
         assertEquals(
                 "created 0 @4 | created 1 @4"
@@ -132,7 +134,12 @@ class WatchTest {
         fixture.txn(txn(List.of(), List.of(op(Requests.get("a").build())), List.of()));
         fixture.assertRejected(
                 EtcdError.KEY_NOT_FOUND,
-                new Command.Put(bytes("a"), bytes(""), 0, false, true, false));
+                new Command.Put(
+                        PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("a"))
+                                .setValue(ByteString.copyFromUtf8(""))
+                                .setIgnoreValue(true)
+                                .build()));
         assertEquals("created 0 @1", client.drainAsText());
     }
 
@@ -156,8 +163,7 @@ class WatchTest {
     @Tag("WA-22")
     void longHistoryArrivesInBatchesOfWholeRevisions() {
         for (int i = 0; i < 2500; i++) {
-            fixture.txn(
-                    txn(List.of(), List.of(op(put("a", "" + i)), op(put("b", "" + i))), List.of()));
+            fixture.txn(txn(List.of(), List.of(put("a", "" + i), put("b", "" + i)), List.of()));
             if (i == 1700) fixture.commit();
         }
         client.watch("a", "c", 1);

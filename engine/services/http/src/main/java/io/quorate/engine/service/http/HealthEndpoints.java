@@ -41,19 +41,8 @@ final class HealthEndpoints implements HttpService {
 
     /** Reads at most one key, without its value. */
     private static final RangeQuery FIRST_KEY_QUERY =
-            new RangeQuery(
-                    new byte[] {0},
-                    new byte[] {0},
-                    1,
-                    0,
-                    RangeQuery.Order.NONE,
-                    RangeQuery.SortTarget.KEY,
-                    true,
-                    false,
-                    0,
-                    0,
-                    0,
-                    0);
+            RangeQuery.range(new byte[] {0}, new byte[] {0})
+                    .with(query -> query.setLimit(1).setKeysOnly(true));
 
     private final Node node;
     private final MetricRegistry metrics;
@@ -274,7 +263,7 @@ final class HealthEndpoints implements HttpService {
         TraceSpan span = tracer.isPresent() ? tracer.get().startOperation("range") : null;
         try {
             if (linearizable) node.readBarrier().join();
-            node.state().range(FIRST_KEY_QUERY);
+            node.state().kv().range(FIRST_KEY_QUERY);
             return "";
         } catch (CompletionException e) {
             return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
@@ -298,7 +287,7 @@ final class HealthEndpoints implements HttpService {
 
     private String checkNotLearner() {
         boolean learner =
-                node.state().members().stream()
+                node.state().membership().members().stream()
                         .anyMatch(member -> member.id() == node.memberId() && member.learner());
         return learner ? "not supported for learner" : "";
     }

@@ -146,7 +146,7 @@ final class MembersEndpoints implements HttpService {
 
     private void sendMembers(ServerRequest request, ServerResponse response) {
         response.header(PlainResponses.APPLICATION_JSON);
-        byte[] membersJson = MemberJson.writeList(node.state().members());
+        byte[] membersJson = MemberJson.writeList(node.state().membership().members());
         PlainResponses.send(
                 request, response, new String(membersJson, StandardCharsets.UTF_8) + "\n");
     }

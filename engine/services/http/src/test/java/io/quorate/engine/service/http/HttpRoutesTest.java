@@ -679,7 +679,7 @@ class HttpRoutesTest {
 
     private static Command putCommand(String key, long lease) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-        return new Command.Put(bytes, new byte[0], lease, false, false, false);
+        return new Command.Put(bytes, new byte[0], lease);
     }
 
     private static void assertStatusAndBodyBytes(

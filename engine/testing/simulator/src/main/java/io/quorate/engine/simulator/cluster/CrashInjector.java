@@ -209,17 +209,17 @@ public final class CrashInjector {
     private boolean isPublished(NodeIncarnation incarnation) {
         Machine leader = cluster.leader();
         return leader != null
-                && leader.incarnation().node().state().members().stream()
+                && leader.incarnation().node().state().membership().members().stream()
                         .anyMatch(m ->
                                 m.id() == incarnation.machine().id() && !m.clientUrls().isEmpty());
     }
 
     private static boolean precedesOwnAddition(NodeIncarnation incarnation) {
         long id = incarnation.machine().id();
-        List<Member> members = incarnation.node().state().members();
+        List<Member> members = incarnation.node().state().membership().members();
         return !members.isEmpty()
                 && members.stream().noneMatch(member -> member.id() == id)
-                && !incarnation.node().state().isRemovedMember(id);
+                && !incarnation.node().state().membership().isRemoved(id);
     }
 
     private void observeChanges(NodeIncarnation incarnation, MemberProgress memberProgress) {

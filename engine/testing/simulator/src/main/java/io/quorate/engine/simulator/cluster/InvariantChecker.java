@@ -297,7 +297,8 @@ final class InvariantChecker {
         }
         // Members compact incrementally and at different times, and the last step may wait for disk
         // space, so states are comparable only when nothing is pending.
-        if (stateMachine.isCompactionPending() || stateMachine.uncommittedBytes() > 0) {
+        if (stateMachine.kv().isCompactionPending()
+                || stateMachine.storage().hasUncommittedChanges()) {
             return;
         }
         var position = incarnation.store().applied();

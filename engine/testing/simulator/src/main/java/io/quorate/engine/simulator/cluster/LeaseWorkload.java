@@ -153,7 +153,7 @@ final class LeaseWorkload {
         NodeIncarnation member = cluster.randomIncarnation();
         if (member == null) return;
         byte[] key = RegisterWorkload.bytes(KEY_PREFIX + lease.id);
-        var put = new Command.Put(key, key, lease.id, false, false, false);
+        var put = new Command.Put(key, key, lease.id);
         onSuccess(member, member.node().propose(put), _ -> scheduleRenewOrRevoke(lease));
     }
 
@@ -291,7 +291,7 @@ final class LeaseWorkload {
                         auth.revision(),
                         auth.enabled());
         if (probeApplied.getNow(false) && epoch.equals(probeEpoch)) {
-            node.state().leases().forEach(this::checkNotOverdue);
+            node.state().leases().all().forEach(this::checkNotOverdue);
             checkHeldLease(node);
         } else {
             availableSince = now();
@@ -320,7 +320,7 @@ final class LeaseWorkload {
 
     private void checkHeldLease(Node leader) {
         TrackedLease lease = heldLease;
-        if (lease == null || leader.state().lease(lease.id).isPresent()) return;
+        if (lease == null || leader.state().leases().get(lease.id).isPresent()) return;
         if (availableSince <= lease.renewalRequestTime) {
             throw violation(
                     "lease lost: lease %d was kept alive in an available cluster"

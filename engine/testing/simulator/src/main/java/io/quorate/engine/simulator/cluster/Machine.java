@@ -200,7 +200,8 @@ final class Machine {
         return cluster.machines().stream()
                 .filter(Machine::isUp)
                 .map(peer -> peer.incarnation().node())
-                .map(node -> new ExistingCluster(node.clusterId(), node.state().members()))
+                .map(node ->
+                        new ExistingCluster(node.clusterId(), node.state().membership().members()))
                 .filter(existing -> !existing.members().isEmpty())
                 .findFirst();
     }

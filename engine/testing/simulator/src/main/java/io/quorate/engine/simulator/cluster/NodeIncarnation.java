@@ -93,7 +93,7 @@ final class NodeIncarnation implements NodeListener, Workers {
     private void checkRecoveredState() {
         checkStateGauges();
         boolean learner =
-                node.state().members().stream()
+                node.state().membership().members().stream()
                         .anyMatch(member -> member.id() == machine.id() && member.learner());
         checkGauges("etcd_server_is_learner", learner ? List.of("") : List.of());
         LogImage image = log.image();
@@ -113,7 +113,7 @@ final class NodeIncarnation implements NodeListener, Workers {
     void checkStateGauges() {
         checkGauges(
                 "etcd_network_known_peers",
-                node.state().members().stream()
+                node.state().membership().members().stream()
                         .map(member -> "Remote=\"%x\"".formatted(member.id()))
                         .toList());
         checkGauges(

@@ -193,7 +193,7 @@ class FailoverTest {
                 if (renewsWithin50Millis()) lastRenewal = requestTime;
             }
             assertTrue(lastRenewal > 0, "seed " + seed);
-            await(10_000, () -> node(followers.getFirst()).state().lease(7).isEmpty());
+            await(10_000, () -> node(followers.getFirst()).state().leases().get(7).isEmpty());
             long lifetimeMillis = (cluster.scheduler().now() - lastRenewal) / MILLI;
             assertTrue(
                     lifetimeMillis >= ttlSeconds * 1_000,

@@ -29,7 +29,7 @@ public final class MachinesResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         String urls =
-                member.node().state().members().stream()
+                member.node().state().membership().members().stream()
                         .flatMap(member -> member.clientUrls().stream())
                         .sorted()
                         .collect(Collectors.joining(", "));

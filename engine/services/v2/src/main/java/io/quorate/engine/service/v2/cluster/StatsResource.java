@@ -99,7 +99,7 @@ public final class StatsResource {
         JsonWriter json = JsonWriter.goCompatible().beginObject();
         json.name("leader").value(Long.toHexString(node.memberId()));
         json.name("followers").beginObject();
-        for (Member member : node.state().members()) {
+        for (Member member : node.state().membership().members()) {
             if (member.id() != node.memberId()) {
                 json.name(Long.toHexString(member.id()));
                 write(node.appendStatistics().followerStats(member.id()), json);

@@ -44,7 +44,7 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.engine.service.policy.AuditTargets;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 
 import org.jspecify.annotations.Nullable;
 

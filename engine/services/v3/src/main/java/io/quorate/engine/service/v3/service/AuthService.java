@@ -43,7 +43,6 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
 import io.quorate.engine.service.v3.interceptor.AuditContext;
 import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
@@ -55,10 +54,8 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.model.Permission;
 
 import java.lang.System.Logger.Level;
-import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -197,8 +194,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         UnaryCalls.respondOrStream(
                 observer,
                 () -> {
-                    var userRoles =
-                            (Result.Names) propose(new AuthCommand.UserGet(request.getName()));
+                    var userRoles = (Result.Names) propose(new AuthCommand.UserGet(request));
                     return stream(
                             userRoles,
                             header ->
@@ -232,7 +228,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.UserDelete(request.getName()),
+                new AuthCommand.UserDelete(request),
                 header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
     }
 
@@ -261,7 +257,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.UserGrantRole(request.getUser(), request.getRole()),
+                new AuthCommand.UserGrantRole(request),
                 header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
     }
 
@@ -271,7 +267,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             StreamObserver<AuthUserRevokeRoleResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.UserRevokeRole(request.getName(), request.getRole()),
+                new AuthCommand.UserRevokeRole(request),
                 header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
     }
 
@@ -279,7 +275,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleAdd(request.getName()),
+                new AuthCommand.RoleAdd(request),
                 header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
     }
 
@@ -290,8 +286,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 observer,
                 () -> {
                     var rolePermissions =
-                            (Result.Permissions)
-                                    propose(new AuthCommand.RoleGet(request.getRole()));
+                            (Result.Permissions) propose(new AuthCommand.RoleGet(request));
                     return stream(rolePermissions);
                 });
     }
@@ -319,7 +314,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleDelete(request.getRole()),
+                new AuthCommand.RoleDelete(request),
                 header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
     }
 
@@ -328,17 +323,10 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     public void roleGrantPermission(
             AuthRoleGrantPermissionRequest request,
             StreamObserver<AuthRoleGrantPermissionResponse> observer) {
-        Optional<Permission> permission =
-                request.hasPerm()
-                        ? Optional.of(
-                                new Permission(
-                                        request.getPerm().getPermTypeValue(),
-                                        ZeroCopyBytes.of(request.getPerm().getKey()),
-                                        ZeroCopyBytes.of(request.getPerm().getRangeEnd())))
-                        : Optional.empty();
+
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleGrantPermission(request.getName(), permission),
+                new AuthCommand.RoleGrantPermission(request),
                 header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
     }
 
@@ -349,19 +337,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             StreamObserver<AuthRoleRevokePermissionResponse> observer) {
         proposeUpdate(
                 observer,
-                new AuthCommand.RoleRevokePermission(
-                        request.getRole(),
-                        ZeroCopyBytes.of(request.getKey()),
-                        ZeroCopyBytes.of(request.getRangeEnd())),
+                new AuthCommand.RoleRevokePermission(request),
                 header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
-    }
-
-    private static io.quorate.api.proto.auth.Permission toProto(Permission permission) {
-        return io.quorate.api.proto.auth.Permission.newBuilder()
-                .setPermTypeValue(permission.type())
-                .setKey(ZeroCopyBytes.of(permission.key()))
-                .setRangeEnd(ZeroCopyBytes.of(permission.rangeEnd()))
-                .build();
     }
 
     private <RespT> void proposeUpdate(
@@ -405,7 +382,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                     var response =
                             AuthRoleGetResponse.newBuilder()
                                     .setHeader(responses.header(result.revision()));
-                    result.permissions().forEach(each -> response.addPerm(toProto(each)));
+                    result.permissions().forEach(each -> response.addPerm(each.toMessage()));
                     return response.build().toByteString();
                 });
     }

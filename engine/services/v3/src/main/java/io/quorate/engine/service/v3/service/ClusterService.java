@@ -149,7 +149,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     private List<Member> members() {
-        return node.state().members().stream().map(ClusterService::toProto).toList();
+        return node.state().membership().members().stream().map(ClusterService::toProto).toList();
     }
 
     /** Validates peer URLs and sorts them, as etcd does. */

@@ -229,8 +229,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             case CANCEL -> {
                 CallTrace.awaitReadBarrier(node);
                 String currentVersion =
-                        DowngradeValidator.majorMinor(node.state().clusterVersion());
-                if (node.state().downgrade().enabled()) {
+                        DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
+                if (node.state().membership().downgrade().enabled()) {
                     propose(new Command.Downgrade(DowngradeInfo.NONE));
                 } else {
                     LOG.log(
@@ -245,10 +245,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private String validateDowngrade(DowngradeValidator.Version target) {
-        String currentVersion = DowngradeValidator.majorMinor(node.state().clusterVersion());
+        String currentVersion =
+                DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
         CallTrace.awaitReadBarrier(node);
         DowngradeValidator.validateTarget(
-                target, node.state().clusterVersion(), node.state().downgrade());
+                target,
+                node.state().membership().clusterVersion(),
+                node.state().membership().downgrade());
         return currentVersion;
     }
 
@@ -312,7 +315,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
 
     private io.quorate.api.proto.DowngradeInfo downgradeInfoProto() {
-        DowngradeInfo info = node.state().downgrade();
+        DowngradeInfo info = node.state().membership().downgrade();
         return io.quorate.api.proto.DowngradeInfo.newBuilder()
                 .setEnabled(info.enabled())
                 .setTargetVersion(info.targetVersion())

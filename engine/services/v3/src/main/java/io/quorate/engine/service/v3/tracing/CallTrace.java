@@ -48,7 +48,9 @@ public final class CallTrace {
     public static Result propose(Node node, Command command, Caller caller) {
         CallTrace trace = current();
         if (trace == null) return node.propose(command, caller).join();
-        if (command instanceof Command.LeaseGrant grant) trace.onLeaseIdChosen(grant.id());
+        if (command instanceof Command.LeaseGrant grant) {
+            trace.onLeaseIdChosen(grant.request().getID());
+        }
         var timeline = new ProposalTimeline(System::nanoTime);
         try {
             return node.admission().propose(command, caller, caller.user(), timeline).join();

@@ -13,7 +13,7 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.tracing.TraceSpan;
-import io.quorate.engine.service.v3.convert.ZeroCopyBytes;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.WatchQuery;
 
 import org.jspecify.annotations.Nullable;

@@ -16,7 +16,6 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
-import io.quorate.engine.service.v3.convert.Requests;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
@@ -78,12 +77,12 @@ final class TxnThrottleTest {
     void emptyRangesAreThrottledBecauseOtherWritesMayFillThem() {
         Compare.Builder empty = Compare.newBuilder().setKey(bytes("x")).setRangeEnd(bytes("y"));
         assertOverloaded(() -> propose(100, () -> propose(comparing(1, empty))));
-        Command.Txn someRanges = Requests.txn(comparing(128, empty));
+        Command.Txn someRanges = new Command.Txn(comparing(128, empty));
         assertEquals(
                 "done",
                 throttle.propose(
                         someRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
-        Command.Txn manyRanges = Requests.txn(comparing(256, empty));
+        Command.Txn manyRanges = new Command.Txn(comparing(256, empty));
         assertOverloaded(() ->
                 throttle.propose(
                         manyRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
@@ -109,7 +108,7 @@ final class TxnThrottleTest {
     }
 
     private String propose(PutRequest put) {
-        return throttle.propose(Requests.put(put), Caller.ANONYMOUS, () -> false, () -> "done");
+        return throttle.propose(new Command.Put(put), Caller.ANONYMOUS, () -> false, () -> "done");
     }
 
     private static TxnRequest comparing(int count, Compare.Builder compare) {
@@ -143,7 +142,7 @@ final class TxnThrottleTest {
     }
 
     private String propose(TxnRequest txn) {
-        return throttle.propose(Requests.txn(txn), Caller.ANONYMOUS, () -> false, () -> "done");
+        return throttle.propose(new Command.Txn(txn), Caller.ANONYMOUS, () -> false, () -> "done");
     }
 
     @Test
@@ -166,7 +165,7 @@ final class TxnThrottleTest {
                         .setKey(bytes("k"))
                         .setTarget(Compare.CompareTarget.VALUE)
                         .build();
-        return Requests.txn(
+        return new Command.Txn(
                 TxnRequest.newBuilder()
                         .addAllCompare(Collections.nCopies(mebibytes, compare))
                         .build());

@@ -1,4 +1,4 @@
-package io.quorate.engine.service.v3.convert;
+package io.quorate.engine.state.model;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
