@@ -3,6 +3,7 @@ package io.quorate.etcdctl.printer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AlarmMember;
@@ -330,7 +331,7 @@ final class SimplePrinter extends Printer {
                 end.equals(KeyRanges.ZERO)
                         ? "[" + key + ", <open ended>"
                         : "[" + key + ", " + KeyRanges.toLatin1(end) + ")";
-        boolean isPrefix = !key.isEmpty() && KeyRanges.prefixEnd(permission.getKey()).equals(end);
+        boolean isPrefix = !key.isEmpty() && Keys.prefixEnd(permission.getKey()).equals(end);
         return isPrefix ? range + " (prefix " + key + ")" : range;
     }
 

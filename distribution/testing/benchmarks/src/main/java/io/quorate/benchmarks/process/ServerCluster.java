@@ -2,7 +2,6 @@ package io.quorate.benchmarks.process;
 
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.benchmarks.client.GrpcConnections;
-import io.quorate.benchmarks.client.JsonConnections;
 import io.quorate.benchmarks.client.Rpcs;
 import io.quorate.benchmarks.config.BenchmarkOptions;
 import io.quorate.benchmarks.timing.Sleep;
@@ -10,10 +9,10 @@ import io.quorate.benchmarks.timing.Sleep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A cluster of one or more members that run the same server binary, each with its own process and
@@ -21,58 +20,31 @@ import java.util.stream.Collectors;
  */
 public final class ServerCluster implements AutoCloseable {
     private final BenchmarkOptions.Server server;
-    private final List<String> commandPrefix;
     private final List<String> flags;
     private final Path directory;
     private final List<ServerProcess.Member> members;
     private final List<ServerProcess> processes = new CopyOnWriteArrayList<>();
-    private final int initialMembers;
+
+    /** A statistic of one process. */
+    @FunctionalInterface
+    public interface Statistic {
+        long of(ProcessStats process) throws IOException;
+    }
 
     /** Bootstraps a cluster and waits until every member is ready. */
-    public ServerCluster(BenchmarkOptions options, BenchmarkOptions.Server server)
-            throws IOException {
-        this(options, server, List.of(), options.members(), options.members());
-    }
-
-    /**
-     * Bootstraps a cluster with ports reserved for later members.
-     *
-     * @param commandPrefix arguments that precede the server binary on the command line
-     * @param totalMembers the number of members to reserve ports for
-     * @param initialMembers the number of initial members; the rest may be added later
-     */
-    public ServerCluster(
-            BenchmarkOptions options,
-            BenchmarkOptions.Server server,
-            List<String> commandPrefix,
-            int totalMembers,
-            int initialMembers)
-            throws IOException {
-        this(
-                options,
-                server,
-                commandPrefix,
-                options.serverFlags(),
-                ServerProcess.Member.allocate(totalMembers),
-                initialMembers);
-    }
-
     private ServerCluster(
             BenchmarkOptions options,
             BenchmarkOptions.Server server,
-            List<String> commandPrefix,
-            List<String> flags,
-            List<ServerProcess.Member> members,
-            int initialMembers)
+            String clientScheme,
+            String peerScheme,
+            List<String> tlsFlags)
             throws IOException {
         this.server = server;
-        this.commandPrefix = commandPrefix;
-        this.flags = flags;
-        this.directory = Files.createTempDirectory(options.directory(), "benchmark-");
-        this.members = members;
-        this.initialMembers = initialMembers;
+        flags = Stream.concat(tlsFlags.stream(), options.serverFlags().stream()).toList();
+        directory = Files.createTempDirectory(options.directory(), "benchmark-");
+        members = ServerProcess.Member.allocate(options.members(), clientScheme, peerScheme);
         try {
-            for (int i = 0; i < initialMembers; i++) processes.add(startMember(i));
+            for (int i = 0; i < members.size(); i++) processes.add(startMember(i));
             for (ServerProcess process : processes) process.awaitReady();
         } catch (IOException e) {
             close();
@@ -80,14 +52,10 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
-    /** Bootstraps a cluster whose members have these flags in addition to the configured ones. */
-    public static ServerCluster withFlags(
-            BenchmarkOptions options, BenchmarkOptions.Server server, List<String> extraFlags)
+    /** Bootstraps a cluster without TLS. */
+    public static ServerCluster plaintext(BenchmarkOptions options, BenchmarkOptions.Server server)
             throws IOException {
-        List<String> flags = new ArrayList<>(extraFlags);
-        flags.addAll(options.serverFlags());
-        List<ServerProcess.Member> members = ServerProcess.Member.allocate(options.members());
-        return new ServerCluster(options, server, List.of(), flags, members, members.size());
+        return new ServerCluster(options, server, "http", "http", List.of());
     }
 
     /**
@@ -97,7 +65,8 @@ public final class ServerCluster implements AutoCloseable {
     public static ServerCluster withMutualTls(
             BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
             throws IOException {
-        return withTls(options, server, "https", tls.serverFlags("--", "--peer-"));
+        return new ServerCluster(
+                options, server, "https", "https", tls.serverFlags("--", "--peer-"));
     }
 
     /**
@@ -106,49 +75,21 @@ public final class ServerCluster implements AutoCloseable {
     public static ServerCluster withPeerTls(
             BenchmarkOptions options, BenchmarkOptions.Server server, SelfSignedCertificate tls)
             throws IOException {
-        return withTls(options, server, "http", tls.serverFlags("--peer-"));
-    }
-
-    private static ServerCluster withTls(
-            BenchmarkOptions options,
-            BenchmarkOptions.Server server,
-            String clientScheme,
-            List<String> tlsFlags)
-            throws IOException {
-        List<String> flags = new ArrayList<>(tlsFlags);
-        flags.addAll(options.serverFlags());
-        List<ServerProcess.Member> members =
-                ServerProcess.Member.allocate(options.members(), clientScheme, "https");
-        return new ServerCluster(options, server, List.of(), flags, members, members.size());
+        return new ServerCluster(options, server, "http", "https", tls.serverFlags("--peer-"));
     }
 
     private ServerProcess startMember(int index) throws IOException {
-        boolean joinsExistingCluster = index >= initialMembers;
         String initialCluster =
-                members.subList(0, joinsExistingCluster ? index + 1 : initialMembers).stream()
+                members.stream()
                         .map(member -> member.name() + "=" + member.peerUrl())
                         .collect(Collectors.joining(","));
-        Path memberDirectory =
-                Files.createDirectories(directory.resolve(members.get(index).name()));
-        return new ServerProcess(
-                server,
-                commandPrefix,
-                flags,
-                members.get(index),
-                initialCluster,
-                joinsExistingCluster,
-                memberDirectory);
+        ServerProcess.Member member = members.get(index);
+        Path memberDirectory = Files.createDirectories(directory.resolve(member.name()));
+        return new ServerProcess(server, flags, member, initialCluster, memberDirectory);
     }
 
     public ServerProcess.Member member(int index) {
         return members.get(index);
-    }
-
-    /** Starts the process of the member that was just added to the cluster. */
-    public ServerProcess startAddedMember() throws IOException {
-        ServerProcess process = startMember(processes.size());
-        processes.add(process);
-        return process;
     }
 
     /** Restarts a member whose process has exited, and waits until it is ready. */
@@ -164,7 +105,6 @@ public final class ServerCluster implements AutoCloseable {
         for (ServerProcess process : processes) process.awaitReady();
     }
 
-    /** Returns the number of members that have been started. */
     public int size() {
         return processes.size();
     }
@@ -180,27 +120,13 @@ public final class ServerCluster implements AutoCloseable {
     /**
      * Waits for a leader and opens gRPC connections to the members selected by {@code --target}.
      */
-    public GrpcConnections connect(BenchmarkOptions options, int connections) throws IOException {
-        return new GrpcConnections(targetPorts(options), connections);
-    }
-
-    /** Like {@link #connect}, but opens HTTP/1.1 connections to the JSON gateway. */
-    public JsonConnections connectJson(BenchmarkOptions options, int connections)
+    public GrpcConnections connect(BenchmarkOptions.Target target, int connections)
             throws IOException {
-        return new JsonConnections(targetPorts(options), connections);
-    }
-
-    /**
-     * Waits for a leader and returns the client ports of the members selected by {@code --target}.
-     */
-    public List<Integer> targetPorts(BenchmarkOptions options) throws IOException {
-        int leader = awaitLeader();
-        if (options.target() == BenchmarkOptions.Target.LEADER) {
-            return List.of(members.get(leader).clientPort());
-        }
-        return members.subList(0, processes.size()).stream()
-                .map(ServerProcess.Member::clientPort)
-                .toList();
+        ServerProcess.Member leader = members.get(awaitLeader());
+        List<ServerProcess.Member> targets =
+                target == BenchmarkOptions.Target.LEADER ? List.of(leader) : members;
+        return new GrpcConnections(
+                targets.stream().map(ServerProcess.Member::clientPort).toList(), connections);
     }
 
     /** Waits until a member reports itself as the leader, and returns its index. */
@@ -221,31 +147,10 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the total CPU time of all members. */
-    public long cpuNanos() throws IOException {
+    /** Returns the sum of a statistic over all members. */
+    public long sum(Statistic statistic) throws IOException {
         long sum = 0;
-        for (ServerProcess process : processes) sum += process.cpuNanos();
-        return sum;
-    }
-
-    /** Returns the total resident memory of all members. */
-    public long residentBytes() throws IOException {
-        long sum = 0;
-        for (ServerProcess process : processes) sum += process.residentBytes();
-        return sum;
-    }
-
-    /** Returns the sum of the members' peak resident memory. */
-    public long peakResidentBytes() throws IOException {
-        long sum = 0;
-        for (ServerProcess process : processes) sum += process.peakResidentBytes();
-        return sum;
-    }
-
-    /** Returns the total number of bytes that the members have written to storage. */
-    public long writtenBytes() throws IOException {
-        long sum = 0;
-        for (ServerProcess process : processes) sum += process.writtenBytes();
+        for (ServerProcess process : processes) sum += statistic.of(process.stats());
         return sum;
     }
 

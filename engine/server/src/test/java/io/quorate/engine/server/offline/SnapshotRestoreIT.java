@@ -257,14 +257,15 @@ class SnapshotRestoreIT {
         return new SnapshotRestore.Request(
                 snapshot,
                 false,
-                revisionBump,
-                "a",
-                PEER_URL,
-                "a=" + PEER_URL,
-                "restored",
-                directory.resolve(target),
-                Optional.empty(),
-                Storage.of("file"));
+                new RestoredMember(
+                        revisionBump,
+                        "a",
+                        PEER_URL,
+                        "a=" + PEER_URL,
+                        "restored",
+                        directory.resolve(target),
+                        Optional.empty(),
+                        Storage.of("file")));
     }
 
     private static ByteString utf8(String text) {

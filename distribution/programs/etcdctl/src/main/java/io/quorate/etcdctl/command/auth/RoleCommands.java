@@ -2,6 +2,7 @@ package io.quorate.etcdctl.command.auth;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthRoleAddRequest;
@@ -17,7 +18,6 @@ import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
-import io.quorate.etcdctl.connection.EtcdctlClient;
 import io.quorate.etcdctl.util.KeyRanges;
 
 import java.util.List;
@@ -60,72 +60,45 @@ public final class RoleCommands {
     }
 
     private static String requireRoleArgument(Invocation invocation) {
-        if (invocation.arguments().size() != 1) {
-            throw ExitException.badArguments(
-                    "role "
-                            + invocation.command().name()
-                            + " command requires role name as its argument");
-        }
-        return invocation.arguments().getFirst();
+        return invocation.requireArgument(
+                "role "
+                        + invocation.command().name()
+                        + " command requires role name as its argument");
     }
 
     private static void add(Invocation invocation) {
         String role = requireRoleArgument(invocation);
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + role + " created",
-                            client.write(
-                                    AuthGrpc.getRoleAddMethod(),
-                                    AuthRoleAddRequest.newBuilder()
-                                            .setName(Latin1Strings.decodeUtf8(role))
-                                            .build()));
-        }
+        var request =
+                AuthRoleAddRequest.newBuilder().setName(Latin1Strings.decodeUtf8(role)).build();
+        AuthCommands.change(
+                invocation, AuthGrpc.getRoleAddMethod(), request, "Role " + role + " created");
     }
 
     private static void delete(Invocation invocation) {
         String role = requireRoleArgument(invocation);
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + role + " deleted",
-                            client.write(
-                                    AuthGrpc.getRoleDeleteMethod(),
-                                    AuthRoleDeleteRequest.newBuilder()
-                                            .setRole(Latin1Strings.decodeUtf8(role))
-                                            .build()));
-        }
+        var request =
+                AuthRoleDeleteRequest.newBuilder().setRole(Latin1Strings.decodeUtf8(role)).build();
+        AuthCommands.change(
+                invocation, AuthGrpc.getRoleDeleteMethod(), request, "Role " + role + " deleted");
     }
 
     private static void get(Invocation invocation) {
         String role = requireRoleArgument(invocation);
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .roleGet(
-                            role,
-                            client.read(
-                                    AuthGrpc.getRoleGetMethod(),
-                                    AuthRoleGetRequest.newBuilder()
-                                            .setRole(Latin1Strings.decodeUtf8(role))
-                                            .build()));
-        }
+        var request =
+                AuthRoleGetRequest.newBuilder().setRole(Latin1Strings.decodeUtf8(role)).build();
+
+        context.printer()
+                .roleGet(role, context.readWithoutTimeout(AuthGrpc.getRoleGetMethod(), request));
     }
 
     private static void list(Invocation invocation) {
-        if (!invocation.arguments().isEmpty()) {
-            throw ExitException.badArguments("role list command requires no arguments");
-        }
+        invocation.requireArguments(0, "role list command requires no arguments");
         CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .roleList(
-                            client.read(
-                                    AuthGrpc.getRoleListMethod(),
-                                    AuthRoleListRequest.getDefaultInstance()));
-        }
+        var request = AuthRoleListRequest.getDefaultInstance();
+
+        context.printer()
+                .roleList(context.readWithoutTimeout(AuthGrpc.getRoleListMethod(), request));
     }
 
     // ---- permissions
@@ -159,13 +132,11 @@ public final class RoleCommands {
                                         .setKey(range.key())
                                         .setRangeEnd(range.end()))
                         .build();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            "Role " + args.getFirst() + " updated",
-                            client.write(AuthGrpc.getRoleGrantPermissionMethod(), request));
-        }
+        AuthCommands.change(
+                invocation,
+                AuthGrpc.getRoleGrantPermissionMethod(),
+                request,
+                "Role " + args.getFirst() + " updated");
     }
 
     private static void revokePermission(Invocation invocation) {
@@ -182,13 +153,11 @@ public final class RoleCommands {
                         .setKey(range.key())
                         .setRangeEnd(range.end())
                         .build();
-        CommandContext context = CommandContext.create(invocation);
-        try (EtcdctlClient client = context.connectWithoutTimeout()) {
-            context.printer()
-                    .authChange(
-                            revokedMessage(args.get(0), args.get(1), range.end()),
-                            client.write(AuthGrpc.getRoleRevokePermissionMethod(), request));
-        }
+        AuthCommands.change(
+                invocation,
+                AuthGrpc.getRoleRevokePermissionMethod(),
+                request,
+                revokedMessage(args.get(0), args.get(1), range.end()));
     }
 
     private static String revokedMessage(String role, String key, ByteString end) {
@@ -219,7 +188,7 @@ public final class RoleCommands {
             return new KeyRange(key, KeyRanges.fromLatin1(args.get(1)));
         }
         if (prefix && fromKey) throw mutuallyExclusiveFlagsError();
-        if (prefix) return new KeyRange(key, KeyRanges.prefixEnd(key));
+        if (prefix) return new KeyRange(key, Keys.prefixEnd(key));
         return new KeyRange(key, fromKey ? KeyRanges.ZERO : ByteString.EMPTY);
     }
 
