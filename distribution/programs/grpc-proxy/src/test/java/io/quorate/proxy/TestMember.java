@@ -2,6 +2,7 @@ package io.quorate.proxy;
 
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ServerServiceDefinition;

@@ -2,6 +2,7 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;

@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestCluster.until;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;

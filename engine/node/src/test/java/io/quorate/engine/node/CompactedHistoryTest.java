@@ -6,6 +6,7 @@ import static io.quorate.engine.node.TestMember.errorOf;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -3,6 +3,7 @@ package io.quorate.engine.node;
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_BATCH_LIMIT;
 import static io.quorate.engine.node.settings.FeatureSettings.COMPACTION_SLEEP_INTERVAL;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;

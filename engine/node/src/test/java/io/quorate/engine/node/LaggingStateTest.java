@@ -1,6 +1,7 @@
 package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -9,6 +9,7 @@ import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.api.common.memory.MemoryBudget;

@@ -22,6 +22,7 @@ import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRI
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_DECORATOR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;

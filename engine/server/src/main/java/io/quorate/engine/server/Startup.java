@@ -18,6 +18,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 import static io.quorate.engine.server.StartException.runWrappingConfigErrors;
 import static io.quorate.engine.server.StartException.wrapConfigErrors;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.CloseStack;

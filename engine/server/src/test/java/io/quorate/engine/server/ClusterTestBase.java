@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

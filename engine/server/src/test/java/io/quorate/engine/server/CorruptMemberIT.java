@@ -2,6 +2,7 @@ package io.quorate.engine.server;
 
 import static io.quorate.engine.node.settings.FeatureSettings.CORRUPT_CHECK_TIME;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

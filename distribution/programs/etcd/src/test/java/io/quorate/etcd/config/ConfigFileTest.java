@@ -21,6 +21,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.CERT_FILE;
 import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_ALLOWED_CN;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_CERT_FILE;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.VERSION;
 import static io.quorate.engine.node.settings.PolicySettings.MEMORY_LIMIT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,7 +1,8 @@
 package io.quorate.etcd.config;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.cli.flag.UsageException;

@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

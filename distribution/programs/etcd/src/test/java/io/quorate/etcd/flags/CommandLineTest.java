@@ -3,6 +3,7 @@ package io.quorate.etcd.flags;
 import static io.quorate.engine.node.settings.ClusteringSettings.PRE_VOTE;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_SETTING;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

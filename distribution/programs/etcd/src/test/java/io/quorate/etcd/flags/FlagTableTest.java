@@ -1,6 +1,7 @@
 package io.quorate.etcd.flags;
 
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,6 +1,7 @@
 package io.quorate.etcd.logging;
 
 import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

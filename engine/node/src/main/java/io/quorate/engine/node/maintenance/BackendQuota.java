@@ -1,6 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
 import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
+
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 

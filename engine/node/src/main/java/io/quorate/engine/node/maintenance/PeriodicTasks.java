@@ -1,6 +1,7 @@
 package io.quorate.engine.node.maintenance;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 

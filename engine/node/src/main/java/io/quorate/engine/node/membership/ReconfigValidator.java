@@ -2,6 +2,7 @@ package io.quorate.engine.node.membership;
 
 import static io.quorate.engine.node.settings.ClusteringSettings.STRICT_RECONFIG_CHECK;
 import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
+
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 

@@ -264,8 +264,7 @@ public final class RaftLoop implements EventLoop {
         }
         if (message.type() == MessageType.PROP && replica.isLeader()) {
             proposals.addForwarded(message);
-        }
-        else if (!step(message)) proposals.addDropped(message);
+        } else if (!step(message)) proposals.addDropped(message);
     }
 
     /** Returns whether a message may cause a log write, or a response that must follow one. */

@@ -1,9 +1,6 @@
 package io.quorate.engine.node.settings;
 
-import static io.quorate.engine.node.settings.ClusteringSettings.DISCOVERY_FALLBACK;
-import static io.quorate.engine.node.settings.ClusteringSettings.V2_DEPRECATION;
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
-import static io.quorate.engine.node.settings.ObservabilitySettings.LOG_LEVEL;
 
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.GoFormat;

@@ -9,6 +9,7 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_CONCURRENT_STRE
 import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
+
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;

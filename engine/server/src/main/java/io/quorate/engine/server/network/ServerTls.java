@@ -6,6 +6,7 @@ import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_UR
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
+
 import static java.lang.System.Logger.Level.INFO;
 import static java.lang.System.Logger.Level.WARNING;
 

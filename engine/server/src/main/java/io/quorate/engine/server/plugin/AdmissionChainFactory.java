@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.ConfigException;

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESS
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.ConfigException;

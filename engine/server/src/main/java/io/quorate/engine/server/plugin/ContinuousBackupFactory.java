@@ -4,6 +4,7 @@ import static io.quorate.engine.node.settings.BackupSettings.BACKUP_RETENTION;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SNAPSHOT_INTERVAL;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.ConfigException;

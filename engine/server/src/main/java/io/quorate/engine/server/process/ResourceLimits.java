@@ -3,6 +3,7 @@ package io.quorate.engine.server.process;
 import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.ConfigException;

@@ -7,6 +7,7 @@ import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTO_TLS;
 import static io.quorate.engine.node.settings.SecuritySettings.PEER_AUTO_TLS;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

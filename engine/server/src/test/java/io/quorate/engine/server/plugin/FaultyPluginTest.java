@@ -1,6 +1,7 @@
 package io.quorate.engine.server.plugin;
 
 import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

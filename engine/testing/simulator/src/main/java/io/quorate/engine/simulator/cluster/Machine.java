@@ -8,6 +8,7 @@ import static io.quorate.engine.node.settings.FeatureSettings.MAX_LEARNERS;
 import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.metrics.MetricRegistry;

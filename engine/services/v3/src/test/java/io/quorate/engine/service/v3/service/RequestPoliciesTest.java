@@ -1,6 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

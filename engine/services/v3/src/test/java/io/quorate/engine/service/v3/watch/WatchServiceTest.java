@@ -7,6 +7,7 @@ import static io.quorate.engine.service.v3.TestRequests.op;
 import static io.quorate.engine.service.v3.TestRequests.txnOf;
 import static io.quorate.engine.service.v3.WatchClient.keyRequest;
 import static io.quorate.engine.service.v3.WatchClient.rangeRequest;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
