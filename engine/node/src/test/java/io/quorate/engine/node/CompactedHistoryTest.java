@@ -185,7 +185,6 @@ class CompactedHistoryTest {
     }
 
     private void start(long quota, NodeConfig config) {
-
         var measuredStore =
                 new ForwardingStateStore(store) {
                     @Override

@@ -94,7 +94,6 @@ class CompactionPauseTest {
     }
 
     private void start(Duration pause) {
-
         member =
                 new TestMember(
                                 TestMember.CONFIG

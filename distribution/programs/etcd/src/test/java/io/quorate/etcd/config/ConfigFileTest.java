@@ -67,7 +67,7 @@ class ConfigFileTest {
                         """);
         assertEquals("a", values.text(NAME));
         assertEquals("http://127.0.0.1:1,http://127.0.0.1:2", values.text(LISTEN_CLIENT_URLS));
-        assertEquals(50, values.get(HEARTBEAT_INTERVAL));
+        assertEquals(Duration.ofMillis(50), values.get(HEARTBEAT_INTERVAL));
         assertFalse(values.get(PRE_VOTE));
         assertEquals(Duration.ofSeconds(5), values.get(GRPC_KEEPALIVE_INTERVAL));
         assertEquals(List.of("stderr", "/tmp/x"), values.get(LOG_OUTPUTS));

@@ -9,7 +9,6 @@ import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.Processes;
 
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,13 +31,6 @@ final class GatewayIT {
     private static final long MAX_RSS_BYTES = 60_000_000;
 
     @RegisterExtension final Members members = Members.perTest();
-
-    /** Records the AOT cache, so that the measurements reflect a start with the cache in place. */
-    @BeforeAll
-    static void recordAotCache() {
-        List<String> command = List.of(Binaries.quorate().toString(), "gateway");
-        assertEquals(0, Exec.run(command, Map.of("QUORATE_AOT", "record"), "").exitCode());
-    }
 
     /** A gateway process on its own port. */
     private record Gateway(Process process, int port) implements AutoCloseable {

@@ -104,6 +104,11 @@ final class OfflineStores implements AutoCloseable {
                 failure -> {});
     }
 
+    /** Closes this, and waits for the background tasks of the closed stores. */
+    void closeAndWait() {
+        backgroundExecutor.close();
+    }
+
     @Override
     public void close() {
         backgroundExecutor.shutdown();

@@ -48,7 +48,6 @@ public final class AdmissionChainFactory {
         SequencedMap<String, AdmissionController> controllers = new LinkedHashMap<>();
         try {
             for (String name : names) {
-
                 open(registry.admission(name), config.get(ADMISSION_SETTING).of(name), controllers);
             }
         } catch (RuntimeException e) {
