@@ -29,6 +29,7 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node.membership;
     exports io.quorate.engine.node.metrics;
     exports io.quorate.engine.node.peer;
+    exports io.quorate.engine.node.proposal;
     exports io.quorate.engine.node.protocol;
     exports io.quorate.engine.node.raft;
     exports io.quorate.engine.node.runtime;

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** Audit logging and rate limits for client requests on every API. */
+/** The request pipeline of every client API: authentication, rate limits and audit logging. */
 @NullMarked
 module io.quorate.engine.service {
     requires static transitive org.jspecify;
@@ -12,6 +12,7 @@ module io.quorate.engine.service {
     requires transitive io.quorate.api.common;
     requires io.quorate.api.tls;
 
+    exports io.quorate.engine.service.pipeline;
     exports io.quorate.engine.service.policy;
     exports io.quorate.engine.service.extension;
     exports io.quorate.engine.service.tracing;

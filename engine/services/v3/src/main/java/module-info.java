@@ -14,5 +14,4 @@ module io.quorate.engine.service.v3 {
     requires io.quorate.engine.formats;
 
     exports io.quorate.engine.service.v3;
-    exports io.quorate.engine.service.v3.config;
 }

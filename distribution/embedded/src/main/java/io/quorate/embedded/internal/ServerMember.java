@@ -61,12 +61,12 @@ public final class ServerMember implements RunningMember {
 
     @Override
     public long id() {
-        return server.node().memberId();
+        return server.node().cluster().memberId();
     }
 
     @Override
     public long leaderId() {
-        return server.node().leader();
+        return server.node().cluster().leader();
     }
 
     @Override

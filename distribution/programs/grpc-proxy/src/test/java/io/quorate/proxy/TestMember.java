@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.client.Client;
@@ -21,7 +22,6 @@ import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.v3.V3Services;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.state.command.Command;
 
 import java.io.IOException;
@@ -65,9 +65,8 @@ public final class TestMember implements AutoCloseable {
                         });
         node.ready().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         services =
-                V3Services.create(
-                        node,
-                        ServiceSettings.DEFAULT
+                V3Services.create(node.api(),
+                        Configuration.DEFAULT
                                 .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms")
                                 .with(BCRYPT_COST, 4),
                         rpcMetrics);
@@ -101,8 +100,8 @@ public final class TestMember implements AutoCloseable {
 
     /** Sets the authentication plugins, and the protocol version that they need. */
     void delegateTo(AuthenticationPlugins plugins) {
-        node.authentication().delegateTo(plugins);
-        node.propose(new Command.ClusterVersion("3.7.0", OptionalInt.of(3))).join();
+        node.auth().tokens().delegateTo(plugins);
+        node.kv().propose(new Command.ClusterVersion("3.7.0", OptionalInt.of(3))).join();
     }
 
     public long revision() {

@@ -6,6 +6,8 @@ import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURA
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
 
+import io.quorate.engine.node.admission.AdmissionGate;
+import io.quorate.engine.node.admission.EtcdMemberDetector;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
@@ -135,6 +137,8 @@ final class NodeComponents {
     private static final boolean DISABLE_PROPOSAL_FORWARDING = false;
     private static final boolean STEP_DOWN_ON_REMOVAL = true;
 
+    final NodeConfig config;
+    final LongSupplier nanoTime;
     final RaftLog log;
     final StateStore store;
     final StateReader state;
@@ -150,6 +154,7 @@ final class NodeComponents {
     final PendingRequestLimit renewalLimit;
     final ProposalSubmitter submitter;
     final Proposer proposer;
+    final AdmissionGate admission;
     final MaintenanceOperations maintenance;
     final MemberPublisher publisher;
     final ProtocolNegotiator negotiator;
@@ -172,11 +177,11 @@ final class NodeComponents {
     final PeerHttpClient renewalClient;
 
     private final StateWriter writer;
-    private final NodeConfig config;
+    
     private final RaftMemory memory;
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
-    private final LongSupplier nanoTime;
+    
 
     private final PendingProposals pendingProposals;
     private final BackendQuota quota;
@@ -249,7 +254,7 @@ final class NodeComponents {
                 new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
 
         // Maintenance. A member that fails the initial corruption check serves no requests.
-        this.maintenance = new MaintenanceOperations(state, registry, nanoTime, shutdown::fail);
+        this.maintenance = new MaintenanceOperations(state, this.store::defragment, registry, nanoTime, shutdown::fail);
         Optional<TransportFactory> transport = cluster.transportFactory();
         var socketFactory = transport.flatMap(TransportFactory::sslSocketFactory);
         this.peerClient = new PeerHttpClient(timeout, socketFactory);
@@ -357,6 +362,10 @@ final class NodeComponents {
                         nanoTime.getAsLong());
         this.raftLoop = createRaftLoop(rawNode, storage, snapshots, requestIds.next());
 
+        // The path from the client APIs to the proposer.
+        var etcdMembers = new EtcdMemberDetector(memberId, state, peerClient, task -> runtime.workers().execute("etcd-member-probe", task));
+        this.admission = new AdmissionGate(state, etcdMembers, this::readBarrier, proposer::propose);
+
         // Operations that need more than one proposal.
         this.leadershipTransfer =
                 new LeadershipTransfer(
@@ -379,6 +388,11 @@ final class NodeComponents {
                         peers.map(present -> createLeaseForwarder()),
                         replica::isLeader,
                         nanoTime);
+    }
+
+    /** Starts a ReadIndex request for a client, unless too many are pending. */
+    CompletableFuture<Void> readBarrier() {
+        return readLimit.start(inbox::readBarrier);
     }
 
     /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */

@@ -1,7 +1,7 @@
 package io.quorate.engine.node;
 
+import io.quorate.engine.state.watch.Watches;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.v2store.V2StoreReader;
 
 /** Registers the metrics that are read from a running member at each scrape, under etcd's names. */
@@ -15,31 +15,31 @@ final class NodeGauges {
                         + " ID.",
                 () -> 1,
                 "server_id",
-                Long.toHexString(node.memberId()));
+                Long.toHexString(node.cluster().memberId()));
         registry.gauge(
                 "etcd_server_is_learner",
                 "Whether or not this member is a learner. 1 if is, 0 otherwise.",
-                () -> node.isLearner() ? 1 : 0);
+                () -> node.cluster().isLearner() ? 1 : 0);
         registry.gauge(
                 "etcd_server_proposals_committed_total",
                 "The total number of consensus proposals committed.",
-                () -> node.committedIndex());
+                () -> node.cluster().committedIndex());
         registry.gauge(
                 "etcd_server_proposals_applied_total",
                 "The total number of consensus proposals applied.",
-                () -> node.appliedIndex());
+                () -> node.cluster().appliedIndex());
         registry.gauge(
                 "etcd_server_proposals_pending",
                 "The current number of pending proposals to commit.",
-                () -> node.pendingProposalCount());
+                () -> node.maintenance().pendingProposalCount());
         registry.gauge(
                 "etcd_mvcc_db_total_size_in_bytes",
                 "Total size of the underlying database physically allocated in bytes.",
-                () -> node.status().dbSize());
+                () -> node.maintenance().status().dbSize());
         registry.gauge(
                 "etcd_mvcc_db_total_size_in_use_in_bytes",
                 "Total size of the underlying database logically in use in bytes.",
-                () -> node.status().dbSizeInUse());
+                () -> node.maintenance().status().dbSizeInUse());
         registry.gauge(
                 "etcd_debugging_mvcc_keys_total",
                 "Total number of keys.",
@@ -80,7 +80,7 @@ final class NodeGauges {
                 store::watcherCount);
     }
 
-    private static void registerWatchGauges(MetricRegistry registry, WatchHub watches) {
+    private static void registerWatchGauges(MetricRegistry registry, Watches watches) {
         registry.gauge(
                 "etcd_debugging_mvcc_watch_stream_total",
                 "Total number of watch streams.",

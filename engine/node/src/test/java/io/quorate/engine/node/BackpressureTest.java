@@ -53,7 +53,7 @@ class BackpressureTest {
         try (TestMember member = startMember()) {
             log.stall();
             List<CompletableFuture<Result>> writes = putMany(member, 18);
-            assertEquals(2, member.node.pendingProposalCount());
+            assertEquals(2, member.node.maintenance().pendingProposalCount());
             assertEquals(16, memory.raft().waiterCount());
             assertEquals(EtcdError.OVERLOADED, errorOf(member.put("rejected", VALUE)));
 
@@ -86,7 +86,7 @@ class BackpressureTest {
         try (TestMember member = startMember()) {
             log.stall();
             List<CompletableFuture<Result>> writes = putMany(member, 18);
-            var delete = member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
+            var delete = member.node.kv().propose(new Command.DeleteRange(bytes("k"), bytes("l")));
 
             log.release();
 
@@ -111,11 +111,11 @@ class BackpressureTest {
         var store = new SimulatedStore();
         try (var member = new TestMember(TestMember.CONFIG.with(memory), log, store).awaitReady()) {
             store.stall();
-            long committed = member.node.committedIndex();
+            long committed = member.node.cluster().committedIndex();
             var write = member.put("k", "v");
-            TestCluster.until(() -> member.node.committedIndex() > committed);
+            TestCluster.until(() -> member.node.cluster().committedIndex() > committed);
             List<CompletableFuture<Void>> reads = new ArrayList<>();
-            for (int i = 0; i < 6000; i++) reads.add(member.node.readBarrier());
+            for (int i = 0; i < 6000; i++) reads.add(member.node.kv().readBarrier());
             assertFalse(reads.getFirst().isDone());
             assertEquals(EtcdError.OVERLOADED, errorOf(reads.getLast()));
 
@@ -124,7 +124,7 @@ class BackpressureTest {
             await(write);
             await(reads.getFirst());
             TestCluster.until(() -> memory.raft().usedBytes() == 0);
-            await(member.node.readBarrier());
+            await(member.node.kv().readBarrier());
         }
     }
 
@@ -135,8 +135,8 @@ class BackpressureTest {
         try (var member = new TestMember(log, store).awaitReady()) {
             for (int i = 0; i < 20; i++) await(member.put("k" + i + VALUE, ""));
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
-            var delete = member.node.propose(new Command.DeleteRange(bytes("k"), bytes("l")));
-            TestCluster.until(() -> !member.node.alarms().isEmpty());
+            var delete = member.node.kv().propose(new Command.DeleteRange(bytes("k"), bytes("l")));
+            TestCluster.until(() -> !member.node.maintenance().alarms().isEmpty());
             assertEquals(20, member.node.state().kv().keyCount());
 
             member.node.close();
@@ -155,26 +155,26 @@ class BackpressureTest {
         var store = new SimulatedStore();
         var config = TestMember.CONFIG.with(MemoryBudget.ofHeap(4 * HEAP_BYTES));
         try (var member = new TestMember(config, log, store).awaitReady()) {
-            await(member.node.propose(new Command.LeaseGrant(7, 3600)));
+            await(member.node.kv().propose(new Command.LeaseGrant(7, 3600)));
             for (int i = 0; i < 20; i++) {
-                await(member.node.propose(new Command.Put(bytes("k" + i + VALUE), new byte[0], 7)));
+                await(member.node.kv().propose(new Command.Put(bytes("k" + i + VALUE), new byte[0], 7)));
             }
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
             await(member.put("small", "v"));
-            await(member.node.propose(new Command.LeaseCheckpoint(List.of())));
+            await(member.node.kv().propose(new Command.LeaseCheckpoint(List.of())));
 
             var delete = new Command.DeleteRange(bytes("k"), bytes("l"));
             var txn = new Command.Txn(List.of(), List.of(), List.of(delete));
             for (Command command : List.of(delete, txn, new Command.LeaseRevoke(7))) {
-                assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(command)));
+                assertEquals(EtcdError.NO_SPACE, errorOf(member.node.kv().propose(command)));
             }
-            await(member.node.propose(new Command.DeleteRange(bytes("small"), new byte[0])));
+            await(member.node.kv().propose(new Command.DeleteRange(bytes("small"), new byte[0])));
             assertEquals(20, member.getAll().count());
 
             store.failCommitsWith(null);
             TestCluster.until(() -> {
                 member.tick();
-                return !member.node.propose(delete).isCompletedExceptionally();
+                return !member.node.kv().propose(delete).isCompletedExceptionally();
             });
             TestCluster.until(() -> member.node.state().kv().keyCount() == 0);
         }
@@ -188,7 +188,7 @@ class BackpressureTest {
             cluster.awaitReady();
             cluster.stopTicks();
             log.stall();
-            long term = receiver.node.term();
+            long term = receiver.node.cluster().term();
             int count = 20_000;
             for (int i = 1; i <= count; i++) {
                 var append =

@@ -57,7 +57,7 @@ final class ClusterIT {
             TestMember.await(oldLeader.put("key", "before"));
             cluster.network.isolate(oldLeader.id());
             CompletableFuture<Result> lostWrite = oldLeader.put("lost", "x");
-            CompletableFuture<Void> staleRead = oldLeader.node.readBarrier();
+            CompletableFuture<Void> staleRead = oldLeader.node.kv().readBarrier();
             Replica newLeader = cluster.leaderOtherThan(oldLeader);
             TestMember.await(newLeader.put("key", "after"));
             assertFalse(staleRead.isDone() && !staleRead.isCompletedExceptionally());
@@ -82,9 +82,9 @@ final class ClusterIT {
             Replica isolatedFollower = cluster.followers().getFirst();
             TestMember.await(leader.put("key", "before"));
             cluster.network.isolate(isolatedFollower.id());
-            CompletableFuture<Void> read = isolatedFollower.node.readBarrier();
+            CompletableFuture<Void> read = isolatedFollower.node.kv().readBarrier();
             TestMember.await(leader.put("key", "after"));
-            until(() -> isolatedFollower.node.leader() == 0);
+            until(() -> isolatedFollower.node.cluster().leader() == 0);
             assertFalse(read.isDone());
             cluster.network.rejoin(isolatedFollower.id());
             TestMember.await(read);
@@ -109,7 +109,7 @@ final class ClusterIT {
             Replica leader = cluster.leader();
             if (leader == candidate) {
                 Replica other = cluster.followers().getFirst();
-                TestMember.await(leader.node.moveLeader(other.id()));
+                TestMember.await(leader.node.cluster().moveLeader(other.id()));
                 leader = cluster.leaderOtherThan(candidate);
             }
             assertTrue(cluster.hashesMatch());
@@ -118,10 +118,10 @@ final class ClusterIT {
             cluster.stopTicks();
             TestMember.await(leader.put("key", "value"));
             assertTrue(cluster.hashesMatch());
-            long term = leader.node.term();
+            long term = leader.node.cluster().term();
             candidateLog.stall();
-            var unused = leader.node.moveLeader(candidate.id());
-            until(() -> candidate.node.term() == term + 1);
+            var unused = leader.node.cluster().moveLeader(candidate.id());
+            until(() -> candidate.node.cluster().term() == term + 1);
             // Completes after the Raft loop iteration in which the member became a candidate.
             TestMember.await(candidate.node.raftStatus());
             for (Replica other : cluster.replicas.values()) {
@@ -130,13 +130,13 @@ final class ClusterIT {
                     TestMember.await(other.node.raftStatus());
                     assertEquals(
                             term,
-                            other.node.term(),
+                            other.node.cluster().term(),
                             "a vote request was sent before the term was durable");
                 }
             }
             candidateLog.release();
-            until(() -> candidate.node.leader() == candidate.id());
-            assertEquals(term + 1, candidate.node.term());
+            until(() -> candidate.node.cluster().leader() == candidate.id());
+            assertEquals(term + 1, candidate.node.cluster().term());
         }
     }
 
@@ -151,10 +151,10 @@ final class ClusterIT {
             cluster.network.holdMessages(follower.id(), deliveryLatch);
             // Stop the ticks, so that a tick cannot be what starts the second round.
             cluster.stopTicks();
-            CompletableFuture<Void> first = follower.node.readBarrier();
+            CompletableFuture<Void> first = follower.node.kv().readBarrier();
             // Completes in the iteration that starts the first round, or later.
             TestMember.await(follower.node.raftStatus());
-            CompletableFuture<Void> second = follower.node.readBarrier();
+            CompletableFuture<Void> second = follower.node.kv().readBarrier();
             assertFalse(first.isDone());
             deliveryLatch.countDown();
             TestMember.await(first);
@@ -168,7 +168,7 @@ final class ClusterIT {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
-            long term = leader.node.term();
+            long term = leader.node.cluster().term();
             cluster.network.isolate(isolatedFollower.id());
             List<CompletableFuture<Result>> writes = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
@@ -176,11 +176,11 @@ final class ClusterIT {
             }
             writes.forEach(TestMember::await);
             // Once it knows no leader, the isolated follower has campaigned.
-            until(() -> isolatedFollower.node.leader() == 0);
+            until(() -> isolatedFollower.node.cluster().leader() == 0);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key199"));
             // With pre-vote, a rejoining member does not depose the leader.
-            assertEquals(term, leader.node.term());
+            assertEquals(term, leader.node.cluster().term());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -192,9 +192,9 @@ final class ClusterIT {
             Replica leader = cluster.leader();
             List<Replica> others = cluster.followers();
             others.forEach(other -> cluster.network.isolate(other.id()));
-            TestCluster.until(() -> leader.node.leader() == 0);
+            TestCluster.until(() -> leader.node.cluster().leader() == 0);
             CompletableFuture<Result> pendingWrite = leader.put("key", "value");
-            CompletableFuture<Void> pendingRead = leader.node.readBarrier();
+            CompletableFuture<Void> pendingRead = leader.node.kv().readBarrier();
             others.forEach(other -> cluster.network.rejoin(other.id()));
             TestMember.await(pendingWrite);
             TestMember.await(pendingRead);
@@ -210,8 +210,8 @@ final class ClusterIT {
             TestMember.await(cluster.leader().put("key", "value"));
             assertEquals("value", isolatedFollower.get("key"));
             cluster.network.isolate(isolatedFollower.id());
-            until(() -> isolatedFollower.node.leader() == 0);
-            CompletableFuture<Void> read = isolatedFollower.node.readBarrier();
+            until(() -> isolatedFollower.node.cluster().leader() == 0);
+            CompletableFuture<Void> read = isolatedFollower.node.kv().readBarrier();
             CompletableFuture<Result> write = isolatedFollower.put("key", "other");
             assertEquals("value", isolatedFollower.getLocally("key"));
             assertEquals(EtcdError.TIMEOUT, TestMember.errorOf(read));
@@ -270,11 +270,11 @@ final class ClusterIT {
             Replica transferee = cluster.followers().getLast();
             assertEquals(
                     EtcdError.NOT_LEADER,
-                    TestMember.errorOf(transferee.node.moveLeader(oldLeader.id())));
+                    TestMember.errorOf(transferee.node.cluster().moveLeader(oldLeader.id())));
             assertEquals(
                     EtcdError.BAD_LEADER_TRANSFEREE,
-                    TestMember.errorOf(oldLeader.node.moveLeader(7)));
-            TestMember.await(oldLeader.node.moveLeader(transferee.id()));
+                    TestMember.errorOf(oldLeader.node.cluster().moveLeader(7)));
+            TestMember.await(oldLeader.node.cluster().moveLeader(transferee.id()));
             assertEquals(transferee.id(), cluster.leader().id());
             TestMember.await(oldLeader.put("key", "value"));
         }
@@ -286,12 +286,12 @@ final class ClusterIT {
     void leaderTransfersLeadershipOnShutdown() {
         try (TestCluster cluster = TestCluster.of(3)) {
             Replica oldLeader = cluster.leader();
-            long term = oldLeader.node.term();
+            long term = oldLeader.node.cluster().term();
             oldLeader.close();
             Replica newLeader = cluster.leader();
             // An election after a timeout would need its own pre-vote; the transfer completes
             // before the old leader has stopped.
-            assertEquals(term + 1, newLeader.node.term());
+            assertEquals(term + 1, newLeader.node.cluster().term());
             TestMember.await(newLeader.put("key", "value"));
         }
     }
@@ -317,16 +317,16 @@ final class ClusterIT {
             List<Replica> followers = cluster.followers();
             // Nothing commits, but the followers still respond to heartbeats.
             followers.forEach(follower -> logs.get(follower.name).stall());
-            CompletableFuture<Result> first = leader.node.reconfigure(addLearnerCommand(7));
-            TestCluster.until(() -> leader.log.lastIndex() > leader.node.committedIndex());
-            CompletableFuture<Result> second = leader.node.reconfigure(addLearnerCommand(8));
-            TestCluster.until(() -> leader.log.lastIndex() > leader.node.committedIndex() + 1);
+            CompletableFuture<Result> first = leader.node.cluster().reconfigure(addLearnerCommand(7));
+            TestCluster.until(() -> leader.log.lastIndex() > leader.node.cluster().committedIndex());
+            CompletableFuture<Result> second = leader.node.cluster().reconfigure(addLearnerCommand(8));
+            TestCluster.until(() -> leader.log.lastIndex() > leader.node.cluster().committedIndex() + 1);
             assertFalse(first.isDone() || second.isDone());
             followers.forEach(follower -> logs.get(follower.name).release());
             TestMember.await(first);
             assertEquals(EtcdError.TIMEOUT, TestMember.errorOf(second));
             for (Replica replica : cluster.replicas.values()) {
-                TestMember.await(replica.node.readBarrier());
+                TestMember.await(replica.node.kv().readBarrier());
                 assertEquals(
                         List.of(7L),
                         replica.node.state().membership().members().stream()
@@ -334,8 +334,8 @@ final class ClusterIT {
                                 .filter(id -> id == 7 || id == 8)
                                 .toList());
             }
-            TestMember.await(leader.node.reconfigure(new Command.MemberRemove(7)));
-            TestMember.await(leader.node.reconfigure(addLearnerCommand(8)));
+            TestMember.await(leader.node.cluster().reconfigure(new Command.MemberRemove(7)));
+            TestMember.await(leader.node.cluster().reconfigure(addLearnerCommand(8)));
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -367,7 +367,7 @@ final class ClusterIT {
             assertInstanceOf(OutOfMemoryError.class, TestMember.await(leader.failure));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(pendingWrite));
             assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.put("key", "more")));
-            assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.node.readBarrier()));
+            assertEquals(EtcdError.STOPPED, TestMember.errorOf(leader.node.kv().readBarrier()));
             // No later entry reached the failed member's state store.
             assertEquals(1, store.outOfMemoryCommits());
             assertEquals(appliedIndex, store.applied().index());

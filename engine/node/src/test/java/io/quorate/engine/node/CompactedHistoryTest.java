@@ -90,7 +90,7 @@ class CompactedHistoryTest {
 
         assertEquals(EtcdError.NO_SPACE, errorOf(results.get(results.size() - 2)));
         TestCluster.until(() -> !state.alarms().isEmpty());
-        assertEquals(List.of(new Alarm(member.node.memberId(), Alarm.NOSPACE)), state.alarms());
+        assertEquals(List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)), state.alarms());
     }
 
     @Test
@@ -101,9 +101,9 @@ class CompactedHistoryTest {
         store.stall();
         var _ = member.put("stalled", "");
         TestCluster.until(() -> state.revision() > revision);
-        long committedIndex = member.node.status().committedIndex();
-        var _ = member.node.propose(new Command.Compact(revision, false));
-        TestCluster.until(() -> member.node.status().committedIndex() > committedIndex);
+        long committedIndex = member.node.maintenance().status().committedIndex();
+        var _ = member.node.kv().propose(new Command.Compact(revision, false));
+        TestCluster.until(() -> member.node.maintenance().status().committedIndex() > committedIndex);
 
         CompletableFuture<Result> put = member.put("large", VALUE.repeat(8));
         store.release();
@@ -131,7 +131,7 @@ class CompactedHistoryTest {
             }
             written++;
             var delete = new Command.DeleteRange(key, new byte[0]);
-            compact(await(member.node.propose(delete)).revision());
+            compact(await(member.node.kv().propose(delete)).revision());
         }
 
         assertFalse(pin.isValid());
@@ -155,7 +155,7 @@ class CompactedHistoryTest {
         var _ = proposeInOneBatch(commands);
 
         TestCluster.until(() -> !state.alarms().isEmpty());
-        assertEquals(List.of(new Alarm(member.node.memberId(), Alarm.NOSPACE)), state.alarms());
+        assertEquals(List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)), state.alarms());
     }
 
     private List<Command> overwritesAndCompactions(int count) {
@@ -170,13 +170,13 @@ class CompactedHistoryTest {
     /** The proposer sees an empty store, as it would if the commands came from another member. */
     private List<CompletableFuture<Result>> proposeInOneBatch(List<Command> commands) {
         log.stall();
-        var results = commands.stream().map(member.node::propose).toList();
+        var results = commands.stream().map(member.node.kv()::propose).toList();
         log.release();
         return results;
     }
 
     private void compact(long revision) {
-        await(member.node.propose(new Command.Compact(revision, false)));
+        await(member.node.kv().propose(new Command.Compact(revision, false)));
     }
 
     private void assertBoundedWithoutAlarm() {

@@ -88,7 +88,7 @@ class CompactionPauseTest {
         Pause normalPause = pauses.take();
         assertTrue(normalPause.nanos > PAUSE.toNanos(), normalPause.toString());
         long revision = await(member.put("k", "later")).revision();
-        await(member.node.propose(new Command.Compact(revision, false)));
+        await(member.node.kv().propose(new Command.Compact(revision, false)));
         normalPause.resume.run();
         assertEquals(PAUSE.toNanos(), pauses.take().nanos);
     }
@@ -126,7 +126,7 @@ class CompactionPauseTest {
             await(member.put("k", "v" + version));
         }
         long revision = member.node.state().revision();
-        return member.node.propose(new Command.Compact(revision, true));
+        return member.node.kv().propose(new Command.Compact(revision, true));
     }
 
     private record Pause(long nanos, Runnable resume) {}

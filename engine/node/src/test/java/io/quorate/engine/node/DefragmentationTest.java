@@ -51,10 +51,10 @@ final class DefragmentationTest {
                                 .withFileIo(mergeBlockingIo()));
         try (var member = new TestMember(TestMember.CONFIG, log, state).awaitReady()) {
             for (int i = 0; i < KEY_COUNT; i++) await(member.put("k" + i, "older"));
-            member.node.defragment();
+            member.node.maintenance().defragment();
             for (int i = 0; i < KEY_COUNT; i++) await(member.put("k" + i, "old"));
             blockMerges = true;
-            var defragmentation = CompletableFuture.runAsync(member.node::defragment);
+            var defragmentation = CompletableFuture.runAsync(member.node.maintenance()::defragment);
             mergeStarted.await();
             for (int i = 0; i < KEY_COUNT; i++) await(member.put("k" + i, "new"));
             for (int i = 0; i < KEY_COUNT; i++) {

@@ -138,14 +138,14 @@ final class ElectionTickAdvanceTest {
         // From now on the leader sends only heartbeats, and only when it is ticked.
         members.values().forEach(member -> TestMember.await(member.node.ready()));
         a.tick();
-        TestCluster.until(() -> b.node.appliedIndex() == a.node.committedIndex());
-        network.awaitDelivery(b.node.memberId());
-        long term = a.node.term();
+        TestCluster.until(() -> b.node.cluster().appliedIndex() == a.node.cluster().committedIndex());
+        network.awaitDelivery(b.node.cluster().memberId());
+        long term = a.node.cluster().term();
         b.poll();
         assertFalse(b.isPolling());
         b.tick(ELECTION_TICKS - 1);
         assertEquals(RaftRole.FOLLOWER, b.role());
-        assertEquals(term, b.node.term());
+        assertEquals(term, b.node.cluster().term());
         assertEquals(RaftRole.LEADER, a.role());
     }
 

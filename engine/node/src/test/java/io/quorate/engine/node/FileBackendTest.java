@@ -42,11 +42,11 @@ class FileBackendTest {
                 writes.add(originalMember.put("k" + i % 100, "v" + i));
             }
             writes.forEach(TestMember::await);
-            appliedIndex = originalMember.node.appliedIndex();
+            appliedIndex = originalMember.node.cluster().appliedIndex();
         }
         try (var restartedMember = start(TestMember.CONFIG)) {
             assertTrue(
-                    restartedMember.node.appliedIndex() >= appliedIndex,
+                    restartedMember.node.cluster().appliedIndex() >= appliedIndex,
                     "the state store must not need a replay");
             restartedMember.awaitReady();
             assertEquals("v1999", text(restartedMember.get("k99").value()));
@@ -97,9 +97,9 @@ class FileBackendTest {
                 writes.forEach(TestMember::await);
                 // Compact the history, so that only the log grows.
                 long revision = member.node.state().revision();
-                await(member.node.propose(new Command.Compact(revision, true)));
+                await(member.node.kv().propose(new Command.Compact(revision, true)));
             }
-            assertTrue(member.node.appliedIndex() > 8_000);
+            assertTrue(member.node.cluster().appliedIndex() > 8_000);
             // The log is compacted after the state store is flushed, which may finish after the
             // writes.
             until(() -> {

@@ -35,7 +35,7 @@ final class ForceNewClusterTest {
             Replica survivor = cluster.replicas.get("b");
             await(survivor.put("key", "value"));
             long id = survivor.id();
-            long clusterId = survivor.node.clusterId();
+            long clusterId = survivor.node.cluster().clusterId();
             List.copyOf(cluster.replicas.values()).forEach(Replica::close);
 
             Replica forcedReplica =
@@ -43,7 +43,7 @@ final class ForceNewClusterTest {
             await(forcedReplica.node.ready());
             assertEquals("value", forcedReplica.get("key"));
             assertEquals(id, forcedReplica.id());
-            assertEquals(clusterId, forcedReplica.node.clusterId());
+            assertEquals(clusterId, forcedReplica.node.cluster().clusterId());
             assertEquals(
                     List.of(id),
                     forcedReplica.node.state().membership().members().stream()

@@ -30,7 +30,7 @@ class ForwardedProposalBufferTest {
             long revisionBefore = oldLeader.revision();
             CountDownLatch deliverToTransferee = new CountDownLatch(1);
             cluster.network.holdMessages(followers.getFirst().id(), deliverToTransferee);
-            var transfer = oldLeader.node.moveLeader(followers.getFirst().id());
+            var transfer = oldLeader.node.cluster().moveLeader(followers.getFirst().id());
 
             var puts =
                     followers.stream().map(follower -> follower.put("key", "meanwhile")).toList();
@@ -62,7 +62,7 @@ class ForwardedProposalBufferTest {
             long revisionBefore = leader.revision();
 
             cluster.network.isolate(transferee.id());
-            leader.node.moveLeader(transferee.id());
+            leader.node.cluster().moveLeader(transferee.id());
             var put = otherFollower.put("key", "meanwhile");
             TestMember.await(otherFollower.node.raftStatus());
             TestMember.await(otherFollower.node.raftStatus());

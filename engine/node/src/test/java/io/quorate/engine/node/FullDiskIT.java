@@ -79,7 +79,7 @@ class FullDiskIT {
     }
 
     private static Alarm noSpaceAlarm(Node node) {
-        return new Alarm(node.memberId(), Alarm.NOSPACE);
+        return new Alarm(node.cluster().memberId(), Alarm.NOSPACE);
     }
 
     /** Disarms alarms until none is left, as an operator would. */
@@ -87,8 +87,8 @@ class FullDiskIT {
         tickUntil(
                 member,
                 () -> {
-                    await(member.node.propose(new Command.ClearAlarm(noSpaceAlarm(member.node))));
-                    return member.node.alarms().isEmpty();
+                    await(member.node.kv().propose(new Command.ClearAlarm(noSpaceAlarm(member.node))));
+                    return member.node.maintenance().alarms().isEmpty();
                 });
     }
 
@@ -109,8 +109,8 @@ class FullDiskIT {
             await(member.put("k", "v"));
             fillDisk(logDisk);
             CompletableFuture<Result> blockedWrite = member.put("k", "w");
-            tickUntil(member, () -> !member.node.alarms().isEmpty());
-            assertEquals(List.of(noSpaceAlarm(member.node)), member.node.alarms());
+            tickUntil(member, () -> !member.node.maintenance().alarms().isEmpty());
+            assertEquals(List.of(noSpaceAlarm(member.node)), member.node.maintenance().alarms());
             assertEquals(
                     List.of(),
                     member.node.state().alarms(),
@@ -187,7 +187,7 @@ class FullDiskIT {
             await(member.put("k", "w"));
             assertEquals(
                     "w", text(member.get("k").value()), "the write is in the log and in memory");
-            until(() -> !member.node.alarms().isEmpty());
+            until(() -> !member.node.maintenance().alarms().isEmpty());
             assertEquals(EtcdError.NO_SPACE, errorOf(member.put("x", "y")));
             long committedIndex = store.applied().index();
 
@@ -214,7 +214,7 @@ class FullDiskIT {
                 new StorageException.NoSpaceException("the simulated disk is full", null));
         log.fillDisk();
         CompletableFuture<Result> blockedWrite = member.put("k", "w");
-        until(() -> !member.node.alarms().isEmpty());
+        until(() -> !member.node.maintenance().alarms().isEmpty());
         member.close();
         assertEquals(EtcdError.STOPPED, errorOf(blockedWrite));
         assertFalse(member.failure.isDone());
@@ -244,7 +244,7 @@ class FullDiskIT {
 
             state.release();
             until(() -> "new".equals(laggingReplica.getLocally("k")));
-            await(healthyMember.propose(new Command.ClearAlarm(alarms.getFirst())));
+            await(healthyMember.kv().propose(new Command.ClearAlarm(alarms.getFirst())));
             await(leader.put("k", "newer"));
             assertTrue(cluster.hashesMatch());
             assertFalse(laggingReplica.failure.isDone());
@@ -267,10 +267,10 @@ class FullDiskIT {
             assertEquals(EtcdError.NO_SPACE, errorOf(leader.put("x", "y")));
 
             simulatedLogOf(fullReplica).freeSpace();
-            until(() -> fullReplica.node.appliedIndex() >= leader.node.appliedIndex());
+            until(() -> fullReplica.node.cluster().appliedIndex() >= leader.node.cluster().appliedIndex());
             until(() -> {
-                await(leader.node.propose(new Command.ClearAlarm(noSpaceAlarm(fullReplica.node))));
-                return fullReplica.node.alarms().isEmpty();
+                await(leader.node.kv().propose(new Command.ClearAlarm(noSpaceAlarm(fullReplica.node))));
+                return fullReplica.node.maintenance().alarms().isEmpty();
             });
             await(leader.put("x", "y"));
             assertTrue(cluster.hashesMatch());
@@ -296,15 +296,15 @@ class FullDiskIT {
     /** Proposes an entry that adds no data, so it is admitted on a full disk. */
     private static CompletableFuture<Result> proposeEmptyDelete(Replica replica) {
         byte[] key = TestMember.bytes("nothing");
-        return replica.node.propose(new Command.DeleteRange(key, new byte[0]));
+        return replica.node.kv().propose(new Command.DeleteRange(key, new byte[0]));
     }
 
     private static void disarmAlarms(Replica replica) {
         until(() -> {
-            for (Alarm alarm : replica.node.alarms()) {
-                await(replica.node.propose(new Command.ClearAlarm(alarm)));
+            for (Alarm alarm : replica.node.maintenance().alarms()) {
+                await(replica.node.kv().propose(new Command.ClearAlarm(alarm)));
             }
-            return replica.node.alarms().isEmpty();
+            return replica.node.maintenance().alarms().isEmpty();
         });
     }
 
@@ -325,10 +325,10 @@ class FullDiskIT {
                             .equals(List.of(noSpaceAlarm(fullReplica.node))));
             simulatedLogOf(leader).fillDisk();
             CompletableFuture<Result> blockedWrite = proposeEmptyDelete(leader);
-            until(() -> leader.node.alarms().contains(noSpaceAlarm(leader.node)));
+            until(() -> leader.node.maintenance().alarms().contains(noSpaceAlarm(leader.node)));
 
             cluster.awaitTicks(3 * TestMember.CONFIG.electionTicks());
-            assertEquals(leader.id(), healthyMember.node.leader());
+            assertEquals(leader.id(), healthyMember.node.cluster().leader());
             assertEquals("v", leader.get("k"));
             assertEquals("v", healthyMember.get("k"));
             assertFalse(blockedWrite.isDone());
@@ -355,13 +355,13 @@ class FullDiskIT {
             Replica fullReplica = cluster.followers().getFirst();
             simulatedLogOf(fullReplica).fillDisk();
             await(leader.put("k", "v"));
-            until(() -> fullReplica.node.alarms().contains(noSpaceAlarm(fullReplica.node)));
+            until(() -> fullReplica.node.maintenance().alarms().contains(noSpaceAlarm(fullReplica.node)));
             for (int i = 0; i < missedEntries; i++) {
                 await(proposeEmptyDelete(leader));
             }
             int batchesBefore = simulatedLogOf(fullReplica).batchSizes().size();
             simulatedLogOf(fullReplica).freeSpace();
-            until(() -> fullReplica.node.appliedIndex() >= leader.node.committedIndex());
+            until(() -> fullReplica.node.cluster().appliedIndex() >= leader.node.cluster().committedIndex());
             int newBatchCount = simulatedLogOf(fullReplica).batchSizes().size() - batchesBefore;
             assertTrue(
                     newBatchCount < missedEntries / 10,
@@ -390,10 +390,10 @@ class FullDiskIT {
             await(member.put("k", "w"));
             tickUntil(member, () -> !member.node.state().alarms().isEmpty());
             store.release();
-            assertTrue(store.applied().index() < member.node.appliedIndex());
+            assertTrue(store.applied().index() < member.node.cluster().appliedIndex());
 
             store.failCommitsWith(null);
-            tickUntil(member, () -> store.applied().index() == member.node.appliedIndex());
+            tickUntil(member, () -> store.applied().index() == member.node.cluster().appliedIndex());
             disarmAlarms(member);
             await(member.put("x", "y"));
         }
@@ -445,7 +445,7 @@ class FullDiskIT {
             cluster.start("c", TestCluster.memoryProvider(), null);
             cluster.awaitReady();
             if (cluster.leader() != laggingReplica) {
-                await(cluster.leader().node.moveLeader(laggingReplica.id()));
+                await(cluster.leader().node.cluster().moveLeader(laggingReplica.id()));
                 until(() -> cluster.leader() == laggingReplica);
             }
             // Without ticks, the stalled leader does not transfer leadership.
@@ -454,9 +454,9 @@ class FullDiskIT {
             // The first put is being applied, the second is queued, and the snapshot will queue
             // behind it.
             for (int i = 0; i < 2; i++) {
-                long committedIndex = laggingReplica.node.committedIndex();
+                long committedIndex = laggingReplica.node.cluster().committedIndex();
                 laggingReplica.put("k", "old");
-                until(() -> laggingReplica.node.committedIndex() > committedIndex);
+                until(() -> laggingReplica.node.cluster().committedIndex() > committedIndex);
             }
             long lastIndex = log.lastIndex();
             cluster.network.isolate(laggingReplica.id());
@@ -489,7 +489,7 @@ class FullDiskIT {
         Replica leader = cluster.leader();
         if (leader == follower) {
             leader = cluster.replicas.get("a");
-            await(follower.node.moveLeader(leader.id()));
+            await(follower.node.cluster().moveLeader(leader.id()));
         }
         return leader;
     }

@@ -51,7 +51,7 @@ final class LaggingStateTest {
             await(leader.put("key", "after"));
             var existingCluster =
                     new ExistingCluster(
-                            leader.node.clusterId(), leader.node.state().membership().members());
+                            leader.node.cluster().clusterId(), leader.node.state().membership().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(
@@ -80,8 +80,8 @@ final class LaggingStateTest {
             cluster.awaitReady();
             Replica survivor = cluster.leader();
             Replica removedReplica = cluster.followers().getFirst();
-            await(survivor.node.propose(new Command.MemberRemove(removedReplica.id())));
-            long removalIndex = survivor.node.appliedIndex();
+            await(survivor.node.kv().propose(new Command.MemberRemove(removedReplica.id())));
+            long removalIndex = survivor.node.cluster().appliedIndex();
             removedReplica.close();
             // No further write follows that could carry the commit index.
             SimulatedLog log = (SimulatedLog) survivor.log;
@@ -107,9 +107,9 @@ final class LaggingStateTest {
                 var removeLastVoter = new Command.MemberRemove(originalReplica.id());
                 assertThrows(
                         EtcdException.class,
-                        () -> await(originalReplica.node.propose(removeLastVoter)));
+                        () -> await(originalReplica.node.kv().propose(removeLastVoter)));
                 await(
-                        originalReplica.node.propose(
+                        originalReplica.node.kv().propose(
                                 new Command.MemberAdd(
                                         new Member(
                                                 7,

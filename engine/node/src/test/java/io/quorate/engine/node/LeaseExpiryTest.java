@@ -69,14 +69,14 @@ class LeaseExpiryTest {
     void expiredLeaseIsRevokedThroughTheLog() {
         grant(7, 10);
         put("k", 7);
-        long committedIndexBefore = member.node.committedIndex();
+        long committedIndexBefore = member.node.cluster().committedIndex();
         member.advanceClock(Duration.ofMillis(9_900));
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
         assertTrue(member.node.state().leases().get(7).isPresent());
         member.advanceClock(SCAN_INTERVAL);
         awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
         assertEquals(null, member.get("k"));
-        assertTrue(member.node.committedIndex() > committedIndexBefore);
+        assertTrue(member.node.cluster().committedIndex() > committedIndexBefore);
         awaitCondition(() -> hasMetricLine("etcd_debugging_server_lease_expired_total 1"));
     }
 
@@ -88,15 +88,15 @@ class LeaseExpiryTest {
         grant(7, 10);
         member.advanceClock(Duration.ofMillis(6_300));
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 3)), await(member.node.leaseTimeToLive(7)));
-        assertEquals(10, await(member.node.renewLease(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 3)), await(member.node.leases().timeToLive(7)));
+        assertEquals(10, await(member.node.leases().renew(7)));
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 10)), await(member.node.leaseTimeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 10)), await(member.node.leases().timeToLive(7)));
         member.advanceClock(Duration.ofMillis(9_900));
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
         assertTrue(member.node.state().leases().get(7).isPresent());
-        assertEquals(0, await(member.node.renewLease(8)));
-        assertEquals(Optional.empty(), await(member.node.leaseTimeToLive(8)));
+        assertEquals(0, await(member.node.leases().renew(8)));
+        assertEquals(Optional.empty(), await(member.node.leases().timeToLive(8)));
     }
 
     @Test
@@ -105,10 +105,10 @@ class LeaseExpiryTest {
         grant(7, 10);
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
-        CompletableFuture<Long> lateRenewal = member.node.renewLease(7);
+        CompletableFuture<Long> lateRenewal = member.node.leases().renew(7);
         assertFalse(lateRenewal.isDone());
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 0)), await(member.node.leaseTimeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 0)), await(member.node.leases().timeToLive(7)));
         log.release();
         assertEquals(0, await(lateRenewal));
     }
@@ -121,7 +121,7 @@ class LeaseExpiryTest {
         for (int batch = 0; batch < 10; batch++) {
             assertEquals(
                     60,
-                    ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request.array())))
+                    ByteBuffer.wrap(await(member.node.leases().handleRenewalBatch(request.array())))
                             .getLong());
         }
     }
@@ -133,12 +133,12 @@ class LeaseExpiryTest {
         byte[] request = ByteBuffer.allocate(16).putLong(7).putLong(8).array();
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
-        ByteBuffer ttls = ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request)));
+        ByteBuffer ttls = ByteBuffer.wrap(await(member.node.leases().handleRenewalBatch(request)));
         assertEquals(List.of(-1L, 60L), List.of(ttls.getLong(), ttls.getLong()));
         log.release();
         awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
-        assertEquals(0, await(member.node.renewLease(7)));
-        ttls = ByteBuffer.wrap(await(member.node.handleLeaseRenewalBatch(request)));
+        assertEquals(0, await(member.node.leases().renew(7)));
+        ttls = ByteBuffer.wrap(await(member.node.leases().handleRenewalBatch(request)));
         assertEquals(List.of(0L, 60L), List.of(ttls.getLong(), ttls.getLong()));
     }
 
@@ -151,7 +151,7 @@ class LeaseExpiryTest {
         member.advanceClock(Duration.ofSeconds(9));
         restart(TestMember.CONFIG);
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 11)), await(member.node.leaseTimeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 11)), await(member.node.leases().timeToLive(7)));
         member.advanceClock(Duration.ofSeconds(10).plus(ELECTION_TIMEOUT));
         awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
     }
@@ -169,13 +169,13 @@ class LeaseExpiryTest {
         restart(configWithCheckpoints());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 601)),
-                await(member.node.leaseTimeToLive(7)));
-        assertEquals(1000, await(member.node.renewLease(7)));
+                await(member.node.leases().timeToLive(7)));
+        assertEquals(1000, await(member.node.leases().renew(7)));
         assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().leases().get(7));
         restart(configWithCheckpoints());
         assertEquals(
                 Optional.of(new LeaseTimeToLive(7, 1000, 1001)),
-                await(member.node.leaseTimeToLive(7)));
+                await(member.node.leases().timeToLive(7)));
     }
 
     @Test
@@ -184,7 +184,7 @@ class LeaseExpiryTest {
         grant(7, 1000);
         member.advanceClock(Duration.ofSeconds(400));
         member.advanceClock(SCAN_INTERVAL);
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
         assertEquals(Optional.of(new Lease(7, 1000, 0)), member.node.state().leases().get(7));
     }
 
@@ -192,7 +192,7 @@ class LeaseExpiryTest {
     @Tag("T13")
     void termBoundProposalIsRejectedInOtherTerms() {
         grant(7, 10);
-        long term = member.node.term();
+        long term = member.node.cluster().term();
         var revoke = new Command.LeaseRevoke(7);
         assertEquals(EtcdError.NOT_LEADER, errorOf(member.node.propose(revoke, term - 1)));
         assertEquals(EtcdError.NOT_LEADER, errorOf(member.node.propose(revoke, term + 1)));
@@ -206,14 +206,14 @@ class LeaseExpiryTest {
         grant(1, 30);
         grant(2, 10);
         grant(3, 20);
-        assertEquals(List.of(2L, 3L, 1L), member.node.leaseIds());
+        assertEquals(List.of(2L, 3L, 1L), member.node.leases().ids());
         member.advanceClock(Duration.ofSeconds(5));
-        await(member.node.renewLease(2));
-        assertEquals(List.of(2L, 3L, 1L), member.node.leaseIds());
-        await(member.node.renewLease(1));
+        await(member.node.leases().renew(2));
+        assertEquals(List.of(2L, 3L, 1L), member.node.leases().ids());
+        await(member.node.leases().renew(1));
         member.advanceClock(Duration.ofSeconds(9));
-        await(member.node.renewLease(2));
-        assertEquals(List.of(3L, 2L, 1L), member.node.leaseIds());
+        await(member.node.leases().renew(2));
+        assertEquals(List.of(3L, 2L, 1L), member.node.leases().ids());
     }
 
     @Test
@@ -223,7 +223,7 @@ class LeaseExpiryTest {
         int leaseCount = 1200;
         List<CompletableFuture<Result>> grants = new ArrayList<>();
         for (int id = 1; id <= leaseCount; id++) {
-            grants.add(member.node.grantLease(id, 10));
+            grants.add(member.node.leases().grant(id, 10));
         }
         grants.forEach(TestMember::await);
         member.advanceClock(Duration.ofSeconds(10));
@@ -241,14 +241,14 @@ class LeaseExpiryTest {
         int leaseCount = 3000;
         List<CompletableFuture<Result>> grants = new ArrayList<>();
         for (int id = 1; id <= leaseCount; id++) {
-            grants.add(member.node.grantLease(id, 10));
+            grants.add(member.node.leases().grant(id, 10));
         }
         grants.forEach(TestMember::await);
         restart(TestMember.CONFIG);
         long[] expiriesBySecond = new long[20];
         for (int id = 1; id <= leaseCount; id++) {
             expiriesBySecond[
-                    (int) await(member.node.leaseTimeToLive(id)).orElseThrow().remainingTtl()]++;
+                    (int) await(member.node.leases().timeToLive(id)).orElseThrow().remainingTtl()]++;
         }
         assertEquals(750, expiriesBySecond[11]);
         assertEquals(750, expiriesBySecond[12]);
@@ -264,18 +264,18 @@ class LeaseExpiryTest {
         long slowReadsBefore = slowReadCount(); // Startup may have caused a slow read.
         store.stall();
         var blockedWrite = member.put("k", "v");
-        while (member.node.committedIndex() == member.node.appliedIndex()) {
+        while (member.node.cluster().committedIndex() == member.node.cluster().appliedIndex()) {
             Thread.onSpinWait();
         }
-        var timeToLive = member.node.leaseTimeToLive(7);
+        var timeToLive = member.node.leases().timeToLive(7);
         awaitSlowReads(slowReadsBefore + 1);
-        var renewal = member.node.renewLease(8);
+        var renewal = member.node.leases().renew(8);
         awaitSlowReads(slowReadsBefore + 2);
-        CompletableFuture<Void> read = member.node.readBarrier();
+        CompletableFuture<Void> read = member.node.kv().readBarrier();
         awaitSlowReads(slowReadsBefore + 3);
         assertEquals(
                 10,
-                await(member.node.renewLease(7)),
+                await(member.node.leases().renew(7)),
                 "renewing a known lease needs no read barrier");
         assertFalse(timeToLive.isDone() || renewal.isDone());
         member.advanceClock(Duration.ofSeconds(1));
@@ -285,7 +285,7 @@ class LeaseExpiryTest {
         store.release();
         await(read);
         await(blockedWrite);
-        assertEquals(0, await(member.node.renewLease(8)));
+        assertEquals(0, await(member.node.leases().renew(8)));
     }
 
     /** A follower could apply and acknowledge the revocation while this member is stalled. */
@@ -298,11 +298,11 @@ class LeaseExpiryTest {
         store.stall();
         var blockedWrite = member.put("k", "v");
         TestCluster.until(() -> member.node.state().revision() > revision);
-        long revocationIndex = member.node.committedIndex() + 1;
-        var revocation = member.node.propose(new Command.LeaseRevoke(7));
-        TestCluster.until(() -> member.node.committedIndex() >= revocationIndex);
-        CompletableFuture<Long> renewal = member.node.renewLease(7);
-        assertEquals(10, await(member.node.renewLease(8)));
+        long revocationIndex = member.node.cluster().committedIndex() + 1;
+        var revocation = member.node.kv().propose(new Command.LeaseRevoke(7));
+        TestCluster.until(() -> member.node.cluster().committedIndex() >= revocationIndex);
+        CompletableFuture<Long> renewal = member.node.leases().renew(7);
+        assertEquals(10, await(member.node.leases().renew(8)));
         assertFalse(renewal.isDone());
         store.release();
         assertEquals(0, await(renewal));
@@ -315,7 +315,7 @@ class LeaseExpiryTest {
         grant(7, 10);
         log.stall();
         member.advanceClock(Duration.ofSeconds(11));
-        CompletableFuture<Long> lateRenewal = member.node.renewLease(7);
+        CompletableFuture<Long> lateRenewal = member.node.leases().renew(7);
         log.release();
         member.close();
         // Either the revocation or the shutdown came first.
@@ -324,8 +324,8 @@ class LeaseExpiryTest {
         } else {
             assertEquals(0, await(lateRenewal));
         }
-        assertEquals(EtcdError.STOPPED, errorOf(member.node.renewLease(7)));
-        assertEquals(EtcdError.STOPPED, errorOf(member.node.leaseTimeToLive(7)));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.leases().renew(7)));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.leases().timeToLive(7)));
     }
 
     @Test
@@ -333,8 +333,8 @@ class LeaseExpiryTest {
     void updatesLeaseMetrics() {
         grant(7, 10);
         grant(8, 10);
-        await(member.node.renewLease(7));
-        await(member.node.propose(new Command.LeaseRevoke(8)));
+        await(member.node.leases().renew(7));
+        await(member.node.kv().propose(new Command.LeaseRevoke(8)));
         assertTrue(hasMetricLine("etcd_debugging_lease_granted_total 2"));
         assertTrue(hasMetricLine("etcd_debugging_lease_renewed_total 1"));
         assertTrue(hasMetricLine("etcd_debugging_lease_revoked_total 1"));
@@ -355,7 +355,7 @@ class LeaseExpiryTest {
      * the lessor is serving is not deducted from the lease's TTL.
      */
     private static TestMember awaitLessor(TestMember member) {
-        await(member.awaitReady().node.leaseTimeToLive(1));
+        await(member.awaitReady().node.leases().timeToLive(1));
         return member;
     }
 
@@ -366,11 +366,11 @@ class LeaseExpiryTest {
     }
 
     private Result.LeaseGrant grant(long id, long ttl) {
-        return (Result.LeaseGrant) await(member.node.grantLease(id, ttl));
+        return (Result.LeaseGrant) await(member.node.leases().grant(id, ttl));
     }
 
     private void put(String key, long lease) {
-        await(member.node.propose(new Command.Put(bytes(key), bytes("v"), lease)));
+        await(member.node.kv().propose(new Command.Put(bytes(key), bytes("v"), lease)));
     }
 
     private boolean hasMetricLine(String line) {

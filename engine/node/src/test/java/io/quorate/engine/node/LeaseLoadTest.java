@@ -36,10 +36,10 @@ class LeaseLoadTest {
         try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitReady()) {
             Deque<CompletableFuture<?>> pendingRequests = new ArrayDeque<>();
             for (int id = 1; id <= LEASE_COUNT; id++) {
-                trackRequest(pendingRequests, member.node.grantLease(id, 10));
+                trackRequest(pendingRequests, member.node.leases().grant(id, 10));
                 trackRequest(pendingRequests, put(member, "small-" + id, id));
             }
-            await(member.node.grantLease(LARGE_LEASE_ID, 10));
+            await(member.node.leases().grant(LARGE_LEASE_ID, 10));
             for (int i = 0; i < KEY_COUNT; i++) {
                 trackRequest(pendingRequests, put(member, "huge-" + i, LARGE_LEASE_ID));
             }
@@ -47,7 +47,7 @@ class LeaseLoadTest {
 
             long renewalStart = System.nanoTime();
             for (int id = 1; id <= LEASE_COUNT; id++) {
-                assertEquals(10, await(member.node.renewLease(id)));
+                assertEquals(10, await(member.node.leases().renew(id)));
             }
             printDuration("%d renewals", LEASE_COUNT, System.nanoTime() - renewalStart);
 
@@ -71,7 +71,7 @@ class LeaseLoadTest {
     }
 
     private static CompletableFuture<Result> put(TestMember member, String key, long lease) {
-        return member.node.propose(new Command.Put(bytes(key), bytes("v"), lease));
+        return member.node.kv().propose(new Command.Put(bytes(key), bytes("v"), lease));
     }
 
     private static void trackRequest(

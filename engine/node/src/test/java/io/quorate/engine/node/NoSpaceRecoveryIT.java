@@ -126,7 +126,7 @@ class NoSpaceRecoveryIT {
 
         recover(deletions(Data.V3_KEYS), true);
 
-        for (int i = 0; i < count / 2; i++) await(member.node.propose(put.apply(i)));
+        for (int i = 0; i < count / 2; i++) await(member.node.kv().propose(put.apply(i)));
     }
 
     @ParameterizedTest
@@ -147,16 +147,16 @@ class NoSpaceRecoveryIT {
     private void recover(List<Command> deletions, boolean restarts) throws IOException {
         // An alarm that the apply loop has proposed may still be in flight.
         while (state().alarms().isEmpty()) Thread.yield();
-        Alarm alarm = new Alarm(member.node.memberId(), Alarm.NOSPACE);
+        Alarm alarm = new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE);
         List<Runnable> steps =
                 List.of(
                         () -> proposeAll(deletions.size(), deletions::get),
                         () ->
                                 await(
-                                        member.node.propose(
+                                        member.node.kv().propose(
                                                 new Command.Compact(state().revision(), false))),
-                        () -> member.node.defragment(),
-                        () -> await(member.node.propose(new Command.ClearAlarm(alarm))));
+                        () -> member.node.maintenance().defragment(),
+                        () -> await(member.node.kv().propose(new Command.ClearAlarm(alarm))));
         for (Runnable step : steps) {
             if (restarts) restart();
             assertEquals(List.of(alarm), state().alarms());
@@ -219,7 +219,7 @@ class NoSpaceRecoveryIT {
     /** Proposes commands concurrently, and returns how many did not fail with NO_SPACE. */
     private int proposeBatch(int from, int to, IntFunction<Command> commands) {
         var futures =
-                IntStream.range(from, to).mapToObj(commands).map(member.node::propose).toList();
+                IntStream.range(from, to).mapToObj(commands).map(member.node.kv()::propose).toList();
         int accepted = 0;
         for (var future : futures) {
             try {

@@ -49,7 +49,7 @@ class NodeTest {
         member.awaitReady();
         // The cluster version was proposed before this write, so it is applied afterwards.
         await(member.put("k", "v"));
-        NodeStatus status = member.node.status();
+        NodeStatus status = member.node.maintenance().status();
         assertEquals("8e9e05c52164694d", Long.toHexString(status.memberId()));
         assertEquals("cdf818194e3a8c32", Long.toHexString(status.clusterId()));
         assertEquals(status.memberId(), status.leader());
@@ -84,7 +84,7 @@ class NodeTest {
         member.awaitReady();
         assertEquals(1, raftAppliedLag(TestMember.putCommand("k", "v")));
         List<String> urls = List.of("http://localhost:2380");
-        assertEquals(0, raftAppliedLag(new Command.MemberUpdate(member.node.memberId(), urls)));
+        assertEquals(0, raftAppliedLag(new Command.MemberUpdate(member.node.cluster().memberId(), urls)));
     }
 
     /**
@@ -96,9 +96,9 @@ class NodeTest {
         // Evaluated on the thread that completes the proposal.
         CompletableFuture<Long> lag =
                 member.node
-                        .propose(command)
+                        .kv().propose(command)
                         .thenApply(done ->
-                                member.node.appliedIndex()
+                                member.node.cluster().appliedIndex()
                                         - member.node.raftStatus().join().applied());
         log.release();
         return await(lag);
@@ -109,7 +109,7 @@ class NodeTest {
         member.awaitReady();
         assertEquals(
                 EtcdError.FUTURE_REVISION,
-                errorOf(member.node.propose(new Command.Compact(100, false))));
+                errorOf(member.node.kv().propose(new Command.Compact(100, false))));
         assertEquals(1, member.node.state().revision());
         await(member.put("k", "v"));
     }
@@ -122,7 +122,7 @@ class NodeTest {
             member.put("k", "v" + i);
         }
         long revision = await(member.put("k", "last")).revision();
-        await(member.node.propose(new Command.Compact(revision, true)));
+        await(member.node.kv().propose(new Command.Compact(revision, true)));
         assertTrue(member.node.state().kv().whenCompacted(revision).isDone());
         assertEquals(revision, member.node.state().kv().compactRevision());
         assertEquals("last", text(member.get("k").value()));
@@ -138,7 +138,7 @@ class NodeTest {
         assertEquals("old", text(member.get("k").value()));
         assertEquals("old", text(member.get("k").value()));
         assertTrue(log.lastIndex() > log.durableIndex());
-        assertTrue(member.node.appliedIndex() <= log.durableIndex());
+        assertTrue(member.node.cluster().appliedIndex() <= log.durableIndex());
         assertFalse(write.isDone());
         log.release();
         await(write);
@@ -170,8 +170,8 @@ class NodeTest {
      * the same iteration, before the log has the batch; the second cannot.
      */
     private void awaitRaftIteration() {
-        await(member.node.readBarrier());
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
+        await(member.node.kv().readBarrier());
     }
 
     @Test
@@ -182,7 +182,7 @@ class NodeTest {
         long lastIndex = log.lastIndex();
         String value = "x".repeat(TestMember.CONFIG.get(MAX_REQUEST_BYTES));
         assertEquals(EtcdError.REQUEST_TOO_LARGE, errorOf(member.put("k", value)));
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
         assertEquals(lastIndex, log.lastIndex());
         await(member.put("k", value.substring(100)));
     }
@@ -219,11 +219,11 @@ class NodeTest {
         await(member.put("before", ""));
         log.stall();
         CompletableFuture<Result> write = member.put("k", "v");
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
         CompletableFuture<Result> queuedWrite = member.put("never", "proposed");
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
         member.advanceClock(Duration.ofMillis(6900));
-        await(member.node.readBarrier());
+        await(member.node.kv().readBarrier());
         assertFalse(write.isDone());
         member.advanceClock(Duration.ofMillis(101));
         assertEquals(EtcdError.TIMEOUT, errorOf(write));
@@ -247,10 +247,10 @@ class NodeTest {
         store.stall();
         CompletableFuture<Result> write = member.put("k", "w");
         // Reads wait for the write only once it is committed.
-        while (member.node.committedIndex() == member.node.appliedIndex()) {
+        while (member.node.cluster().committedIndex() == member.node.cluster().appliedIndex()) {
             Thread.onSpinWait();
         }
-        CompletableFuture<Void> read = member.node.readBarrier();
+        CompletableFuture<Void> read = member.node.kv().readBarrier();
         while (!member.metricsText().contains("etcd_server_slow_read_indexes_total 1\n")) {
             Thread.onSpinWait();
         }
@@ -271,7 +271,7 @@ class NodeTest {
             List<CompletableFuture<Void>> reads = new ArrayList<>();
             await(write);
             for (int n = 0; n < 10; n++) {
-                reads.add(member.node.readBarrier());
+                reads.add(member.node.kv().readBarrier());
             }
             reads.forEach(TestMember::await);
             assertEquals("v" + i, text(member.getLocally("k").value()));
@@ -288,7 +288,7 @@ class NodeTest {
         assertInstanceOf(StorageException.FatalException.class, await(member.failure));
         assertEquals(EtcdError.STOPPED, errorOf(write));
         assertEquals(EtcdError.STOPPED, errorOf(member.put("k", "x")));
-        assertEquals(EtcdError.STOPPED, errorOf(member.node.readBarrier()));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.kv().readBarrier()));
         assertEquals("v", text(member.getLocally("k").value()), "local reads must still work");
     }
 
@@ -302,7 +302,7 @@ class NodeTest {
         CompletableFuture<Result> write = member.put("k", "w");
         assertInstanceOf(StorageException.FatalException.class, await(member.failure));
         assertEquals(EtcdError.STOPPED, errorOf(write));
-        assertEquals(EtcdError.STOPPED, errorOf(member.node.readBarrier()));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.kv().readBarrier()));
     }
 
     @Test
@@ -324,7 +324,7 @@ class NodeTest {
         member.close();
         assertEquals(EtcdError.STOPPED, errorOf(write));
         assertEquals(EtcdError.STOPPED, errorOf(member.put("k", "v")));
-        assertEquals(EtcdError.STOPPED, errorOf(member.node.readBarrier()));
+        assertEquals(EtcdError.STOPPED, errorOf(member.node.kv().readBarrier()));
         assertTrue(log.isClosed());
         assertTrue(store.isClosed());
         assertFalse(member.failure.isDone());
@@ -334,7 +334,7 @@ class NodeTest {
     void closeFlushesState() {
         member.awaitReady();
         await(member.put("k", "v"));
-        long appliedIndex = member.node.appliedIndex();
+        long appliedIndex = member.node.cluster().appliedIndex();
         assertTrue(store.durableApplied().index() < appliedIndex);
         member.close();
         assertEquals(appliedIndex, store.durableApplied().index());
@@ -352,14 +352,14 @@ class NodeTest {
         member.awaitReady();
         await(member.put("k", "value"));
         await(
-                member.node.propose(
+                member.node.kv().propose(
                         new Command.Txn(
                                 List.of(),
                                 List.of(
                                         TestMember.putCommand("a", ""),
                                         TestMember.putCommand("b", "")),
                                 List.of())));
-        long index = member.node.appliedIndex();
+        long index = member.node.cluster().appliedIndex();
         for (String line :
                 List.of(
                         "etcd_server_has_leader 1",
@@ -392,6 +392,6 @@ class NodeTest {
             member.tick();
         }
         await(member.put("k", "v"));
-        assertEquals(2, member.node.term(), "the only voter must remain leader");
+        assertEquals(2, member.node.cluster().term(), "the only voter must remain leader");
     }
 }

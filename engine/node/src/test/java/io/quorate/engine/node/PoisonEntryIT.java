@@ -103,16 +103,16 @@ final class PoisonEntryIT {
     @Test
     void invalidCommandIsRejectedBeforeItIsLogged() {
         try (var member = new TestMember(new SimulatedLog(), new SimulatedStore()).awaitReady()) {
-            long index = member.node.committedIndex();
+            long index = member.node.cluster().committedIndex();
 
             invalidCommands()
                     .forEach((command, error) ->
-                            assertEquals(error, errorOf(member.node.propose(command))));
+                            assertEquals(error, errorOf(member.node.kv().propose(command))));
             assertEquals(
                     EtcdError.UNPAIRED_SURROGATE,
-                    errorOf(member.node.propose(v2Set("/1/k", "a\ud800"))));
+                    errorOf(member.node.kv().propose(v2Set("/1/k", "a\ud800"))));
 
-            assertEquals(index, member.node.committedIndex());
+            assertEquals(index, member.node.cluster().committedIndex());
         }
     }
 
@@ -121,10 +121,10 @@ final class PoisonEntryIT {
         try (var cluster = TestCluster.of(3)) {
             Node follower = cluster.followers().getFirst().node;
 
-            await(follower.propose(new AuthCommand.RoleAdd("é".repeat(16_384))));
-            await(follower.propose(v2Set("/1" + "/n".repeat(1000), "😀")));
-            await(follower.propose(v2Set("/1/" + "m".repeat(8191), "")));
-            await(follower.propose(nestedTxn(CommandCodec.MAX_TXN_DEPTH)));
+            await(follower.kv().propose(new AuthCommand.RoleAdd("é".repeat(16_384))));
+            await(follower.kv().propose(v2Set("/1" + "/n".repeat(1000), "😀")));
+            await(follower.kv().propose(v2Set("/1/" + "m".repeat(8191), "")));
+            await(follower.kv().propose(nestedTxn(CommandCodec.MAX_TXN_DEPTH)));
 
             assertTrue(cluster.hashesMatch());
         }
@@ -137,7 +137,7 @@ final class PoisonEntryIT {
             TestCluster.Replica follower = cluster.followers().getFirst();
             cluster.stopTicks();
             await(leader.put("before", "v"));
-            long index = leader.node.committedIndex();
+            long index = leader.node.cluster().committedIndex();
             List<Entry> entries = new ArrayList<>(malformedEntries());
             invalidCommands().keySet().forEach(command -> entries.add(entry(command)));
             // A request of a later release, and a joint configuration change.
@@ -150,7 +150,7 @@ final class PoisonEntryIT {
 
             TestCluster.until(() -> leader.getLocally("valid") != null || leader.failure.isDone());
             assertFalse(leader.failure.isDone(), () -> leader.failure.join().toString());
-            assertEquals(index + 1, leader.node.committedIndex());
+            assertEquals(index + 1, leader.node.cluster().committedIndex());
             cluster.resumeTicks();
         }
     }
@@ -201,11 +201,11 @@ final class PoisonEntryIT {
         try (var cluster = startCluster()) {
             Node node = cluster.leader().node;
             assertEquals(urls, node.state().membership().members().getFirst().peerUrls());
-            await(node.reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
+            await(node.cluster().reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
             assertEquals(
                     List.of("http://nine:2"),
                     node.state().membership().members().getFirst().peerUrls());
-            await(node.reconfigure(new Command.MemberRemove(9)));
+            await(node.cluster().reconfigure(new Command.MemberRemove(9)));
         }
     }
 
@@ -241,7 +241,7 @@ final class PoisonEntryIT {
             await(
                     cluster.leader()
                             .node
-                            .reconfigure(new Command.MemberUpdate(id, List.of("http://a:1"))));
+                            .cluster().reconfigure(new Command.MemberUpdate(id, List.of("http://a:1"))));
         }
     }
 
@@ -252,7 +252,7 @@ final class PoisonEntryIT {
         try (var cluster = startCluster()) {
             Node node = cluster.leader().node;
             assertEquals(List.of(LONG_NAME), node.state().auth().roleNames());
-            await(node.propose(new AuthCommand.RoleDelete(LONG_NAME)));
+            await(node.kv().propose(new AuthCommand.RoleDelete(LONG_NAME)));
             assertEquals(List.of(), node.state().auth().roleNames());
         }
     }

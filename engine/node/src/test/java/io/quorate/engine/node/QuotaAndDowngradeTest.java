@@ -50,7 +50,7 @@ class QuotaAndDowngradeTest {
     }
 
     private Alarm localAlarm() {
-        return new Alarm(member.node.memberId(), Alarm.NOSPACE);
+        return new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE);
     }
 
     @Test
@@ -64,7 +64,7 @@ class QuotaAndDowngradeTest {
                                 .setIgnoreValue(true)
                                 .build());
 
-        assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(keepValue)));
+        assertEquals(EtcdError.NO_SPACE, errorOf(member.node.kv().propose(keepValue)));
         assertEquals(revision, member.node.state().revision());
     }
 
@@ -80,7 +80,7 @@ class QuotaAndDowngradeTest {
         assertEquals(List.of(localAlarm()), member.node.state().alarms());
         String series =
                 "etcd_debugging_server_alarms{alarm_type=\"NOSPACE\",server_id=\""
-                        + Long.toHexString(member.node.memberId())
+                        + Long.toHexString(member.node.cluster().memberId())
                         + "\"} ";
         assertTrue(member.metricsText().contains(series + "1\n"));
 
@@ -88,9 +88,9 @@ class QuotaAndDowngradeTest {
                 EtcdError.NO_SPACE,
                 errorOf(member.put("k", "w")),
                 "writes must be rejected until the alarm is disarmed");
-        await(member.node.propose(new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
+        await(member.node.kv().propose(new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
         assertNull(member.get("k"));
-        await(member.node.propose(new Command.ClearAlarm(localAlarm())));
+        await(member.node.kv().propose(new Command.ClearAlarm(localAlarm())));
         assertTrue(member.metricsText().contains(series + "0\n"));
         await(member.put("k", "w"));
         assertNotNull(member.get("k"));
@@ -133,11 +133,11 @@ class QuotaAndDowngradeTest {
         assertEquals(EtcdError.NO_SPACE, errorOf(member.put(prefix + 3, "")));
 
         await(
-                member.node.propose(
+                member.node.kv().propose(
                         new Command.DeleteRange(TestMember.bytes("k"), TestMember.bytes("l"))));
-        await(member.node.propose(new Command.Compact(member.node.state().revision(), false)));
-        member.node.defragment();
-        await(member.node.propose(new Command.ClearAlarm(localAlarm())));
+        await(member.node.kv().propose(new Command.Compact(member.node.state().revision(), false)));
+        member.node.maintenance().defragment();
+        await(member.node.kv().propose(new Command.ClearAlarm(localAlarm())));
 
         await(member.put(prefix + 3, ""));
         assertEquals(List.of(), member.node.state().alarms());
@@ -158,16 +158,16 @@ class QuotaAndDowngradeTest {
     @Tag("ME-17")
     @Tag("DG-03")
     void downgradeLowersClusterVersionUntilCanceled() {
-        await(member.node.propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))));
+        await(member.node.kv().propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))));
         await(member.put("k", "v"));
-        assertEquals("3.6.0", member.node.status().clusterVersion());
+        assertEquals("3.6.0", member.node.maintenance().status().clusterVersion());
         String text = member.metricsText();
         assertTrue(text.contains("etcd_cluster_version{cluster_version=\"3.6\"} 1\n"), text);
         assertTrue(text.contains("etcd_cluster_version{cluster_version=\"3.7\"} 0\n"), text);
 
-        await(member.node.propose(new Command.Downgrade(DowngradeInfo.NONE)));
+        await(member.node.kv().propose(new Command.Downgrade(DowngradeInfo.NONE)));
         await(member.put("k", "v"));
-        assertEquals("3.7.0", member.node.status().clusterVersion());
+        assertEquals("3.7.0", member.node.maintenance().status().clusterVersion());
     }
 
     @Test

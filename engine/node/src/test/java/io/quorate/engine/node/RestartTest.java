@@ -65,7 +65,7 @@ class RestartTest {
             assertEquals("v19", text(restartedMember.get("k1").value()));
             assertEquals(7, restartedMember.get("k1").version());
             assertEquals(21, restartedMember.node.state().revision());
-            assertEquals(3, restartedMember.node.term(), "each start begins with an election");
+            assertEquals(3, restartedMember.node.cluster().term(), "each start begins with an election");
         }
     }
 
@@ -74,7 +74,7 @@ class RestartTest {
         var store = new SimulatedStore();
         try (var member = new TestMember(new SimulatedLog(), store).awaitReady()) {
             member.advanceClockOnEachRead(Duration.ofSeconds(5));
-            long previousIndex = member.node.appliedIndex();
+            long previousIndex = member.node.cluster().appliedIndex();
             await(member.put("k", "v"));
             assertTrue(store.durableApplied().index() > previousIndex);
         }
@@ -113,7 +113,7 @@ class RestartTest {
         long appliedIndex;
         try (var originalMember = new TestMember(log, store).awaitReady()) {
             await(originalMember.put("k", "v"));
-            appliedIndex = originalMember.node.appliedIndex();
+            appliedIndex = originalMember.node.cluster().appliedIndex();
         }
         var survivingStore = store.copyAfterCrash(DURABLE_ONLY);
         assertEquals(appliedIndex, survivingStore.applied().index());
@@ -135,7 +135,7 @@ class RestartTest {
         long id;
         try (var originalMember = new TestMember(log, store).awaitReady()) {
             await(originalMember.put("k", "v"));
-            id = originalMember.node.memberId();
+            id = originalMember.node.cluster().memberId();
         }
         NodeConfig otherConfig =
                 TestMember.memberConfig(
@@ -146,8 +146,8 @@ class RestartTest {
                                 log.copyAfterCrash(DURABLE_ONLY),
                                 store.copyAfterCrash(DURABLE_ONLY))
                         .awaitReady()) {
-            assertEquals(id, restartedMember.node.memberId());
-            assertEquals("renamed", restartedMember.node.status().members().getFirst().name());
+            assertEquals(id, restartedMember.node.cluster().memberId());
+            assertEquals("renamed", restartedMember.node.maintenance().status().members().getFirst().name());
             assertEquals("v", text(restartedMember.get("k").value()));
         }
     }
@@ -228,7 +228,7 @@ class RestartTest {
             assertEquals(100, staleLog.baseIndex());
             assertEquals("v", text(restartedMember.get("k").value()));
             await(restartedMember.put("k", "w"));
-            assertTrue(restartedMember.node.appliedIndex() > 100);
+            assertTrue(restartedMember.node.cluster().appliedIndex() > 100);
         }
     }
 
@@ -367,7 +367,7 @@ class RestartTest {
                     writes.add(member.put("k" + i, "v" + round));
                 }
                 writes.forEach(TestMember::await);
-                await(member.node.readBarrier());
+                await(member.node.kv().readBarrier());
                 maxLogEntries = Math.max(maxLogEntries, log.lastIndex() - log.baseIndex());
             }
             assertTrue(log.lastIndex() > 10_000);
@@ -393,7 +393,7 @@ class RestartTest {
         try (var member = new TestMember(config, log, new SimulatedStore()).awaitReady()) {
             for (int i = 0; i < 100; i++) {
                 await(member.put("k", value));
-                await(member.node.readBarrier());
+                await(member.node.kv().readBarrier());
                 maxLogBytes = Math.max(maxLogBytes, log.sizeOnDisk());
             }
         }

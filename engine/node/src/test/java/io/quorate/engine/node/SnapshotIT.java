@@ -101,10 +101,10 @@ final class SnapshotIT {
             for (int round = 1; round <= 2; round++) {
                 isolateUntilLogCompacted(cluster, leader, isolatedFollower);
                 // Both members are compacting while the snapshot is transferred.
-                leader.node.propose(new Command.Compact(leader.revision() - 10, false));
+                leader.node.kv().propose(new Command.Compact(leader.revision() - 10, false));
                 long previousIndex = isolatedFollower.log.baseIndex();
                 cluster.network.rejoin(isolatedFollower.id());
-                leader.node.propose(new Command.Compact(leader.revision() - 5, false));
+                leader.node.kv().propose(new Command.Compact(leader.revision() - 5, false));
                 until(() -> isolatedFollower.log.baseIndex() > previousIndex);
                 assertTrue(cluster.network.snapshotCountTo(isolatedFollower.id()) >= round);
             }
@@ -162,11 +162,11 @@ final class SnapshotIT {
             cluster.awaitReady();
             for (String sender : List.of("a", "b", "c")) {
                 Replica leader = makeLeader(cluster, sender);
-                await(leader.node.propose(new Command.LeaseGrant(sender.charAt(0), 1000)));
+                await(leader.node.kv().propose(new Command.LeaseGrant(sender.charAt(0), 1000)));
                 for (Replica follower : cluster.followers()) {
                     int snapshotsBefore = cluster.network.snapshotCountTo(follower.id());
                     isolateUntilLogCompacted(cluster, leader, follower);
-                    await(leader.node.propose(new Command.Compact(leader.revision() - 5, true)));
+                    await(leader.node.kv().propose(new Command.Compact(leader.revision() - 5, true)));
                     cluster.network.rejoin(follower.id());
                     assertTrue(cluster.hashesMatch());
                     assertTrue(cluster.network.snapshotCountTo(follower.id()) > snapshotsBefore);
@@ -183,7 +183,7 @@ final class SnapshotIT {
                 await(restartedReplica.node.ready());
                 assertTrue(cluster.hashesMatch());
                 assertEquals(hash, restartedReplica.node.state().kv().hashKv(0).hash());
-                assertEquals(3, restartedReplica.node.leaseIds().size());
+                assertEquals(3, restartedReplica.node.leases().ids().size());
             }
         }
     }
@@ -192,7 +192,7 @@ final class SnapshotIT {
         Replica target = cluster.replicas.get(name);
         Replica leader = cluster.leader();
         if (leader != target) {
-            await(leader.node.moveLeader(target.id()));
+            await(leader.node.cluster().moveLeader(target.id()));
         }
         until(() -> cluster.leader() == target);
         return target;
@@ -350,7 +350,7 @@ final class SnapshotIT {
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
             until(() -> cluster.network.snapshotCountTo(isolatedFollower.id()) == 1);
-            await(leader.node.moveLeader(transferee.id()));
+            await(leader.node.cluster().moveLeader(transferee.id()));
             putKeys(transferee, "later", 300);
             snapshotLatch.countDown();
             assertEquals("value", isolatedFollower.get("later299"));
@@ -373,9 +373,9 @@ final class SnapshotIT {
             // The slow follower knows that the change is committed, but cannot finish applying it.
             until(() ->
                     await(slowFollower.node.raftStatus()).hardState().commit()
-                            >= leader.node.committedIndex());
+                            >= leader.node.cluster().committedIndex());
             isolateUntilLogCompacted(cluster, leader, slowFollower);
-            await(leader.node.reconfigure(new Command.MemberRemove(learner.id())));
+            await(leader.node.cluster().reconfigure(new Command.MemberRemove(learner.id())));
             putKeys(leader, "later", 100);
             cluster.network.rejoin(slowFollower.id());
             until(() ->
@@ -433,7 +433,7 @@ final class SnapshotIT {
                 stream.create(1, WatchQuery.key(bytes("key"), 0));
                 isolateUntilLogCompacted(cluster, leader, isolatedFollower);
                 long compactRevision = leader.revision();
-                await(leader.node.propose(new Command.Compact(compactRevision, true)));
+                await(leader.node.kv().propose(new Command.Compact(compactRevision, true)));
                 putKeys(leader, "later", 100);
                 cluster.network.rejoin(isolatedFollower.id());
                 WatchMessage lastMessage = null;
@@ -482,18 +482,18 @@ final class SnapshotIT {
             Replica leader = cluster.leader();
             Replica isolatedFollower = cluster.followers().getFirst();
             cluster.network.isolate(isolatedFollower.id());
-            await(leader.node.propose(new Command.LeaseGrant(77, 2)));
-            await(leader.node.propose(new Command.LeaseGrant(78, 1000)));
-            await(leader.node.propose(new Command.Put(bytes("short"), bytes("x"), 77)));
-            await(leader.node.propose(new Command.Put(bytes("long"), bytes("x"), 78)));
+            await(leader.node.kv().propose(new Command.LeaseGrant(77, 2)));
+            await(leader.node.kv().propose(new Command.LeaseGrant(78, 1000)));
+            await(leader.node.kv().propose(new Command.Put(bytes("short"), bytes("x"), 77)));
+            await(leader.node.kv().propose(new Command.Put(bytes("long"), bytes("x"), 78)));
             isolateUntilLogCompacted(cluster, leader, isolatedFollower);
             cluster.network.rejoin(isolatedFollower.id());
             assertEquals("value", isolatedFollower.get("key299"));
-            await(leader.node.moveLeader(isolatedFollower.id()));
-            assertTrue(await(isolatedFollower.node.leaseTimeToLive(78)).isPresent());
+            await(leader.node.cluster().moveLeader(isolatedFollower.id()));
+            assertTrue(await(isolatedFollower.node.leases().timeToLive(78)).isPresent());
             until(() -> isolatedFollower.getLocally("short") == null);
             assertEquals("x", isolatedFollower.get("long"));
-            assertEquals(List.of(78L), isolatedFollower.node.leaseIds());
+            assertEquals(List.of(78L), isolatedFollower.node.leases().ids());
             assertTrue(cluster.hashesMatch());
         }
     }
@@ -513,9 +513,9 @@ final class SnapshotIT {
             await(joinedReplica.node.ready());
             assertEquals("value", joinedReplica.get("key299"));
             assertTrue(cluster.network.snapshotCountTo(joinedReplica.id()) > 0);
-            await(leader.node.reconfigure(new Command.MemberPromote(addedMember.id())));
-            until(() -> !joinedReplica.node.status().learner());
-            await(leader.node.moveLeader(joinedReplica.id()));
+            await(leader.node.cluster().reconfigure(new Command.MemberPromote(addedMember.id())));
+            until(() -> !joinedReplica.node.maintenance().status().learner());
+            await(leader.node.cluster().moveLeader(joinedReplica.id()));
             await(joinedReplica.put("last", "value"));
             assertTrue(cluster.hashesMatch());
         }

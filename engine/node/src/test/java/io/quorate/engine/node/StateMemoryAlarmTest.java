@@ -46,7 +46,7 @@ class StateMemoryAlarmTest {
                 String key = batch + "/" + i + "x".repeat(500);
                 puts.add(TestMember.putCommand(key, ""));
             }
-            await(member.node.propose(new Command.Txn(List.of(), puts, List.of())));
+            await(member.node.kv().propose(new Command.Txn(List.of(), puts, List.of())));
         }
 
         for (Command growth :
@@ -54,30 +54,30 @@ class StateMemoryAlarmTest {
                         TestMember.putCommand("k", "v"),
                         new Command.LeaseGrant(1, 60),
                         new AuthCommand.RoleAdd("role"))) {
-            assertEquals(EtcdError.NO_SPACE, errorOf(member.node.propose(growth)));
+            assertEquals(EtcdError.NO_SPACE, errorOf(member.node.kv().propose(growth)));
         }
         // An alarm that the apply loop has proposed may still be in flight.
         while (member.node.state().alarms().isEmpty()) Thread.yield();
-        Alarm alarm = new Alarm(member.node.memberId(), Alarm.NOSPACE);
+        Alarm alarm = new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE);
         assertEquals(List.of(alarm), member.node.state().alarms());
         assertNotNull(member.get("0/0" + "x".repeat(500)));
         String capacity = "quorate_memory_capacity_bytes{share=\"state\"} ";
         assertTrue(member.metricsText().contains(capacity), member::metricsText);
 
-        await(member.node.propose(new Command.DeleteRange(bytes("\0"), bytes("\0"))));
-        await(member.node.propose(new Command.Compact(member.node.state().revision(), true)));
+        await(member.node.kv().propose(new Command.DeleteRange(bytes("\0"), bytes("\0"))));
+        await(member.node.kv().propose(new Command.Compact(member.node.state().revision(), true)));
         assertTrue(member.node.state().storage().memoryBytes() < memory.stateBytes() / 100);
-        await(member.node.propose(new Command.ClearAlarm(alarm)));
+        await(member.node.kv().propose(new Command.ClearAlarm(alarm)));
         await(member.put("k", "v"));
         assertEquals(List.of(), member.node.state().alarms());
     }
 
     @Test
     void alarmsOfUnknownMembersAreLimited() {
-        for (int id = 1; id <= 1024; id++) await(member.node.propose(raiseNoSpace(id)));
+        for (int id = 1; id <= 1024; id++) await(member.node.kv().propose(raiseNoSpace(id)));
 
-        assertEquals(EtcdError.OVERLOADED, errorOf(member.node.propose(raiseNoSpace(1025))));
-        await(member.node.propose(raiseNoSpace(member.node.memberId())));
+        assertEquals(EtcdError.OVERLOADED, errorOf(member.node.kv().propose(raiseNoSpace(1025))));
+        await(member.node.kv().propose(raiseNoSpace(member.node.cluster().memberId())));
     }
 
     private static Command raiseNoSpace(long memberId) {
@@ -118,21 +118,21 @@ class StateMemoryAlarmTest {
         var config = TestMember.CONFIG.with(MemoryBudget.ofHeap(1 << 30));
         try (TestMember large =
                 new TestMember(config, new SimulatedLog(), new SimulatedStore()).awaitReady()) {
-            await(large.node.propose(raiseNoSpace(7)));
+            await(large.node.kv().propose(raiseNoSpace(7)));
             for (int i = 0; large.node.state().auth().memoryBytes() <= 4 << 20; i++) {
                 var permission = new Permission(Permission.READ, new byte[200_000], new byte[0]);
-                await(large.node.propose(new AuthCommand.RoleAdd("role" + i)));
+                await(large.node.kv().propose(new AuthCommand.RoleAdd("role" + i)));
                 await(
-                        large.node.propose(
+                        large.node.kv().propose(
                                 new AuthCommand.RoleGrantPermission("role" + i, permission)));
             }
             Command add = new AuthCommand.RoleAdd("extra");
-            assertEquals(EtcdError.NO_SPACE, errorOf(large.node.propose(add)));
+            assertEquals(EtcdError.NO_SPACE, errorOf(large.node.kv().propose(add)));
 
-            await(large.node.propose(new Command.ClearAlarm(new Alarm(7, Alarm.NOSPACE))));
-            await(large.node.propose(add));
-            await(large.node.propose(raiseNoSpace(7)));
-            await(large.node.propose(new AuthCommand.RoleDelete("role0")));
+            await(large.node.kv().propose(new Command.ClearAlarm(new Alarm(7, Alarm.NOSPACE))));
+            await(large.node.kv().propose(add));
+            await(large.node.kv().propose(raiseNoSpace(7)));
+            await(large.node.kv().propose(new AuthCommand.RoleDelete("role0")));
         }
     }
 }

@@ -297,7 +297,7 @@ public final class TestCluster implements AutoCloseable {
     Replica join(Member addedMember, String name, StorageProvider storage, Path directory) {
         ExistingCluster existingCluster =
                 new ExistingCluster(
-                        leader().node.clusterId(), leader().node.state().membership().members());
+                        leader().node.cluster().clusterId(), leader().node.state().membership().members());
         return start(
                 name,
                 addedMember.peerUrls(),
@@ -339,14 +339,14 @@ public final class TestCluster implements AutoCloseable {
     private boolean isFollowedByMajority(Replica candidate) {
         long followerCount =
                 replicas.values().stream()
-                        .filter(r -> r.node.leader() == candidate.id())
-                        .filter(r -> r.node.term() == candidate.node.term())
+                        .filter(r -> r.node.cluster().leader() == candidate.id())
+                        .filter(r -> r.node.cluster().term() == candidate.node.cluster().term())
                         .count();
         long voterCount =
                 candidate.node.state().membership().members().stream()
                         .filter(m -> !m.learner())
                         .count();
-        return candidate.node.leader() == candidate.id() && followerCount > voterCount / 2;
+        return candidate.node.cluster().leader() == candidate.id() && followerCount > voterCount / 2;
     }
 
     /** Returns all members except the leader. */
@@ -370,9 +370,9 @@ public final class TestCluster implements AutoCloseable {
      * Waits until all members have caught up, and returns whether their key-value hashes are equal.
      */
     public boolean hashesMatch() {
-        long committedIndex = leader().node.committedIndex();
+        long committedIndex = leader().node.cluster().committedIndex();
         until(() ->
-                replicas.values().stream().allMatch(r -> r.node.appliedIndex() >= committedIndex));
+                replicas.values().stream().allMatch(r -> r.node.cluster().appliedIndex() >= committedIndex));
         return replicas.values().stream().map(r -> r.node.state().kv().hashKv(0)).distinct().count()
                 == 1;
     }
@@ -459,7 +459,7 @@ public final class TestCluster implements AutoCloseable {
         }
 
         public long id() {
-            return node.memberId();
+            return node.cluster().memberId();
         }
 
         /**
@@ -483,12 +483,12 @@ public final class TestCluster implements AutoCloseable {
         }
 
         public CompletableFuture<Result> put(String key, String value) {
-            return node.propose(TestMember.putCommand(key, value));
+            return node.kv().propose(TestMember.putCommand(key, value));
         }
 
         /** Returns the value from a linearizable read, or null. Retries after a leader change. */
         public String get(String key) {
-            TestMember.await(node.readBarrier());
+            TestMember.await(node.kv().readBarrier());
             return getLocally(key);
         }
 
@@ -525,7 +525,7 @@ public final class TestCluster implements AutoCloseable {
                             List.of(url),
                             List.of(),
                             learner);
-            TestMember.await(node.reconfigure(new Command.MemberAdd(member)));
+            TestMember.await(node.cluster().reconfigure(new Command.MemberAdd(member)));
             return member;
         }
 

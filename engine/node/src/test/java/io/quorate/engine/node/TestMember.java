@@ -126,7 +126,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     public CompletableFuture<Result> put(String key, String value) {
-        return node.propose(putCommand(key, value));
+        return node.kv().propose(putCommand(key, value));
     }
 
     public static Command.Put putCommand(String key, String value) {
@@ -135,7 +135,7 @@ public final class TestMember implements AutoCloseable {
 
     /** Returns the key-value pair from a linearizable read, or null if the key does not exist. */
     public KeyValue get(String key) {
-        await(node.readBarrier());
+        await(node.kv().readBarrier());
         return getLocally(key);
     }
 
@@ -145,7 +145,7 @@ public final class TestMember implements AutoCloseable {
     }
 
     public RangeResult getAll() {
-        await(node.readBarrier());
+        await(node.kv().readBarrier());
         return range(new byte[] {0}, new byte[] {0});
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES;
@@ -21,6 +22,8 @@ import static io.quorate.engine.server.StartException.wrapConfigErrors;
 
 import static java.lang.System.Logger.Level.INFO;
 
+import io.quorate.api.tls.x509.CommonName;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
@@ -171,7 +174,7 @@ final class Startup {
         ClientSockets sockets = resources.add(ClientSockets.bind(config));
         backup.ifPresent(lifecycle::subscribe);
         Node node = resources.add(startNode(cluster, stores, network));
-        authentication.ifPresent(node.authentication()::delegateTo);
+        authentication.ifPresent(node.auth().tokens()::delegateTo);
         admission.ifPresent(node.admission()::enable);
         network.nodeStarted(node);
         lifecycle.nodeStarted(node);
@@ -181,9 +184,8 @@ final class Startup {
         policies.audit().ifPresent(resources::add);
 
         // 5. Serve peers and clients.
-        var routes =
-                new HttpRoutes(
-                        node,
+        var pipeline = new Pipeline(node.api(), policies, config.get(CLIENT_CERT_AUTH) ? CommonName::of : _ -> Optional.empty());
+        var routes = new HttpRoutes(node.api(), pipeline,
                         metrics,
                         config.get(CORS),
                         config.get(HOST_WHITELIST),
@@ -191,7 +193,7 @@ final class Startup {
                         config.storage().backendName(),
                         tracer);
         var services =
-                new ClientServices(config, node, routes, extensions, metrics, policies, tracer);
+                new ClientServices(config, node.api(), routes, extensions, metrics, pipeline, tracer);
         var listeners =
                 resources.add(
                         new ClientListeners(
@@ -359,7 +361,7 @@ final class Startup {
     private void logServing(Node node, PeerNetwork network) {
         logPeerAddresses("serving peer traffic", network);
         Map<String, Object> fields =
-                LogFields.of("local-member-id", Long.toHexString(node.memberId()));
+                LogFields.of("local-member-id", Long.toHexString(node.cluster().memberId()));
         fields.putAll(ConfigLogFields.addressFields(config));
         LOG.log(INFO, "now serving peer/client/metrics", fields);
     }

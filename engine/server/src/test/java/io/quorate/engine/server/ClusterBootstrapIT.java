@@ -160,7 +160,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         retryChange(() -> addMember(founder, joinerUrl));
         EtcdServer joiner = start(config("b", "b", true));
         joiner.ready().get(60, TimeUnit.SECONDS);
-        retryChange(() -> removeMember(joiner, founder.node().memberId()));
+        retryChange(() -> removeMember(joiner, founder.node().cluster().memberId()));
         founder.terminated().get(60, TimeUnit.SECONDS);
         retryChange(() -> addMember(joiner, peerUrlsByName.get("a").toString()));
 
@@ -214,7 +214,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         writeIdentityOnly(config("d", "d", true), new LogIdentity(clusterId, id));
         EtcdServer joinedMember = start(config("d", "d", true));
         joinedMember.ready().get(60, TimeUnit.SECONDS);
-        assertEquals(id, joinedMember.node().memberId());
+        assertEquals(id, joinedMember.node().cluster().memberId());
         assertEquals("value", get(joinedMember, "key"));
     }
 
@@ -227,7 +227,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         // The command line of the first start names a member that has since been removed.
         reservePeerUrl("removed");
         ServerConfig joinerConfig = config("b", "b", true);
-        writeIdentityOnly(joinerConfig, new LogIdentity(first.node().clusterId(), id));
+        writeIdentityOnly(joinerConfig, new LogIdentity(first.node().cluster().clusterId(), id));
         start(joinerConfig).ready().get(60, TimeUnit.SECONDS);
     }
 
@@ -238,7 +238,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         retryChange(() -> addLearner(first, url.text()));
         var identity =
                 new LogIdentity(
-                        first.node().clusterId(), memberWithPeerUrl(url.text(), first).getID());
+                        first.node().cluster().clusterId(), memberWithPeerUrl(url.text(), first).getID());
         first.close();
         ServerConfig joinerConfig = config("b", "b", true);
         writeIdentityOnly(joinerConfig, identity);
@@ -258,7 +258,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         }
         var update =
                 MemberUpdateRequest.newBuilder()
-                        .setID(first.node().memberId())
+                        .setID(first.node().cluster().memberId())
                         .addPeerURLs(reservePeerUrl("a").text())
                         .build();
         retryChange(() -> clusterStub(first).memberUpdate(update));

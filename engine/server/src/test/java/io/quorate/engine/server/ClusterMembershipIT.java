@@ -75,7 +75,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                                                 .build()));
         EtcdServer second = start(config("b", "b", true));
         second.ready().get(60, TimeUnit.SECONDS);
-        assertTrue(second.node().status().learner());
+        assertTrue(second.node().maintenance().status().learner());
         assertLearnerRestrictions(second);
         retryChange(() ->
                 clusterStub(first)
@@ -84,7 +84,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                                         .setID(addedMember.getID())
                                         .build()));
         assertEquals(2, members(first).size());
-        await(() -> !second.node().isLearner());
+        await(() -> !second.node().cluster().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
@@ -147,7 +147,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         joinedMember.ready().get(60, TimeUnit.SECONDS);
         retryChange(() -> clusterStub(survivor).memberPromote(promotion));
 
-        long removedId = leader.node().memberId();
+        long removedId = leader.node().cluster().memberId();
         MemberRemoveRequest removal = MemberRemoveRequest.newBuilder().setID(removedId).build();
         retryChange(() -> clusterStub(survivor).memberRemove(removal));
         leader.terminated().get(60, TimeUnit.SECONDS);
@@ -296,7 +296,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
                 () -> asUser("alice", auth, clusterStub(follower)).memberPromote(promoteRequest));
         retryChange(
                 () -> asUser("root", auth, clusterStub(follower)).memberPromote(promoteRequest));
-        await(() -> !learner.node().isLearner());
+        await(() -> !learner.node().cluster().isLearner());
         assertRejected(
                 "etcdserver: can only promote a learner member",
                 Status.Code.FAILED_PRECONDITION,
@@ -328,7 +328,7 @@ final class ClusterMembershipIT extends ClusterTestBase {
         // A stopped member counts as connected until a ping fails.
         String activePeerSample =
                 "\netcd_network_active_peers{Local=\"%x\",Remote=\"%x\"} 1\n"
-                        .formatted(first.node().memberId(), stoppedMember.node().memberId());
+                        .formatted(first.node().cluster().memberId(), stoppedMember.node().cluster().memberId());
         await(() -> !httpGet(first.clientUrls().getFirst(), "/metrics").contains(activePeerSample));
         assertRejected(
                 "etcdserver: unhealthy cluster",

@@ -100,10 +100,10 @@ public abstract class ClusterTestBase {
 
     /** Waits until all members know a leader, and returns it. */
     static EtcdServer awaitLeader(List<EtcdServer> servers) throws Exception {
-        await(() -> servers.stream().allMatch(server -> server.node().leader() != 0));
-        long leader = servers.getFirst().node().leader();
+        await(() -> servers.stream().allMatch(server -> server.node().cluster().leader() != 0));
+        long leader = servers.getFirst().node().cluster().leader();
         return servers.stream()
-                .filter(s -> s.node().memberId() == leader)
+                .filter(s -> s.node().cluster().memberId() == leader)
                 .findFirst()
                 .orElseThrow();
     }

@@ -62,7 +62,7 @@ class ContinuousBackupIT extends ClusterTestBase {
         server = startWithBackup(backups);
         awaitBackup(server);
         put(server, "key", "last");
-        long lastIndex = server.node().appliedIndex();
+        long lastIndex = server.node().cluster().appliedIndex();
         // The default limit of the final upload is too short for a busy machine.
         System.setProperty("quorate.backup.flush.seconds", "60");
         try {

@@ -42,7 +42,7 @@ final class CorruptMemberIT extends ClusterTestBase {
     void initialCorruptCheckPreventsDivergedMemberFromStarting() throws Exception {
         List<EtcdServer> servers = bootstrap("a", "b", "c");
         put(servers.get(0), "key", "value");
-        long corruptId = servers.get(2).node().memberId();
+        long corruptId = servers.get(2).node().cluster().memberId();
         get(servers.get(2), "key");
         servers.get(2).close();
         corruptValue(directory.resolve("c"));
@@ -77,7 +77,7 @@ final class CorruptMemberIT extends ClusterTestBase {
         for (EtcdServer server : servers) server.ready().get(60, TimeUnit.SECONDS);
         put(servers.get(0), "key", "value");
         get(servers.get(2), "key");
-        long corruptId = servers.get(2).node().memberId();
+        long corruptId = servers.get(2).node().cluster().memberId();
         servers.get(2).close();
         corruptValue(directory.resolve("c"));
         start(withCorruptCheck(config("c", "c", false), frequentCheck));

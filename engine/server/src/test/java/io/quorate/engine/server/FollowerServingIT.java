@@ -176,10 +176,10 @@ final class FollowerServingIT extends ClusterTestBase {
         put(leader, "key", "live");
         WatchResponse liveResponse = responses.poll(60, TimeUnit.SECONDS);
         assertEquals("live", liveResponse.getEvents(0).getKv().getValue().toStringUtf8());
-        assertEquals(follower.node().memberId(), liveResponse.getHeader().getMemberId());
+        assertEquals(follower.node().cluster().memberId(), liveResponse.getHeader().getMemberId());
         // Watches from a past revision are served even without a leader.
         leader.close();
-        await(() -> follower.node().leader() == 0);
+        await(() -> follower.node().cluster().leader() == 0);
         requests.onNext(watchRequest("key", 1));
         assertTrue(responses.poll(60, TimeUnit.SECONDS).getCreated());
         assertEquals("before", nextEventValue(responses));
@@ -231,8 +231,8 @@ final class FollowerServingIT extends ClusterTestBase {
         EtcdServer survivor = servers.get(0);
         MemberUrl url = survivor.clientUrls().getFirst();
         assertEquals("{\"health\":\"true\",\"reason\":\"\"}", httpGet(url, "/health"));
-        String peerId = Long.toHexString(servers.get(1).node().memberId());
-        String localId = Long.toHexString(survivor.node().memberId());
+        String peerId = Long.toHexString(servers.get(1).node().cluster().memberId());
+        String localId = Long.toHexString(survivor.node().cluster().memberId());
         String knownPeerFormat = "\netcd_network_known_peers{Local=\"%s\",Remote=\"%s\"} 1\n";
         String metrics = httpGet(url, "/metrics");
         assertTrue(metrics.contains(knownPeerFormat.formatted(localId, peerId)), metrics);
@@ -249,7 +249,7 @@ final class FollowerServingIT extends ClusterTestBase {
         }
 
         servers.get(1).close();
-        await(() -> !survivor.node().expectsLeader());
+        await(() -> !survivor.node().cluster().expectsLeader());
         HttpURLConnection healthConnection =
                 (HttpURLConnection) URI.create(url.text() + "/health").toURL().openConnection();
         assertEquals(503, healthConnection.getResponseCode());

@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.watch.Watches;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -9,7 +10,6 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.schema.MetaStore;
-import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.v2store.V2StoreReader;
 import io.quorate.spi.storage.LogPosition;
 
@@ -32,6 +32,7 @@ public class StateReader {
     private final LeaseReader leases;
     private final MembershipReader membership;
     private final StorageReader storage;
+    private final Watches watches;
 
     StateReader(AppliedState state) {
         this.state = state;
@@ -39,6 +40,7 @@ public class StateReader {
         this.leases = new LeaseReader(state);
         this.membership = new MembershipReader(state);
         this.storage = new StorageReader(state);
+        this.watches = new Watches(state.watches);
     }
 
     /** Returns the view of the keys and their history. */
@@ -61,9 +63,9 @@ public class StateReader {
         return storage;
     }
 
-    /** Returns the hub for watches on v3 keys. */
-    public WatchHub watches() {
-        return state.watches;
+    /** Returns the watches on v3 keys. */
+    public Watches watches() {
+        return watches;
     }
 
     /** Returns the users and roles as of the last applied command. */

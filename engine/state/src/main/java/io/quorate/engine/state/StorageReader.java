@@ -64,14 +64,6 @@ public final class StorageReader {
                 + state.v2Store.store().memoryBytes();
     }
 
-    /**
-     * Returns unused space to the file system. May block commits, but never reads. Thread-safe.
-     *
-     * @throws io.quorate.spi.storage.StorageException if the store fails
-     */
-    public void defragment() {
-        state.store.defragment();
-    }
 
     /** Returns whether {@link #view} lacks changes that have been applied. Apply thread only. */
     public boolean hasUncommittedChanges() {

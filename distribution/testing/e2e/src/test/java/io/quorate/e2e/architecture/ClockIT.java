@@ -47,7 +47,9 @@ final class ClockIT {
                     // v2 keys expire at an absolute time that is stored in the Raft log.
                     "io/quorate/engine/service/v2/V2Api",
                     "io/quorate/engine/server/offline/KeyTransformer",
-                    // The console compares the members' clocks and writes to the audit log.
+                    // Timestamps of audit records.
+"io/quorate/engine/service/pipeline/Pipeline",
+// The console compares the members' clocks.
                     "io/quorate/engine/service/console/ConsoleRouter",
                     // Backups are restored to, and expire at, an absolute time.
                     "io/quorate/engine/backup/capture/ContinuousBackup",

@@ -426,8 +426,7 @@ class TracingIT {
                         "io.quorate.engine.tracing",
                         "ProposalTimeline$Point",
                         "TimelineRecorder$Tracked",
-                        "OperationSpans",
-                        "TracingInterceptor$")) {
+                        "OperationSpans" )) {
             assertFalse(classes.contains(name), name);
         }
         try (var jars = Files.list(Binaries.home().resolve("lib"))) {

@@ -23,22 +23,22 @@ record NodeSource(Node node, RaftLog log) implements BackupSource {
 
     @Override
     public long clusterId() {
-        return node.clusterId();
+        return node.cluster().clusterId();
     }
 
     @Override
     public long memberId() {
-        return node.memberId();
+        return node.cluster().memberId();
     }
 
     @Override
     public long leader() {
-        return node.leader();
+        return node.cluster().leader();
     }
 
     @Override
     public boolean catchUp() {
-        return node.readBarrier()
+        return node.kv().readBarrier()
                 .handle((done, thrown) -> thrown == null)
                 .completeOnTimeout(false, CATCH_UP_SECONDS, TimeUnit.SECONDS)
                 .join();

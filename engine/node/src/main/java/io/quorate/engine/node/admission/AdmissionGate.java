@@ -1,6 +1,6 @@
 package io.quorate.engine.node.admission;
 
-import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.proposal.Validated;
 import io.quorate.engine.node.raft.ProposalTimeline;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.auth.AuthState;
@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 
 /**
  * The one path from the client APIs to the proposer. If admission plugins are enabled, a command
- * that changes keys is validated, authorized, reviewed and only then proposed. Thread-safe.
+ * that changes keys is authorized, reviewed and only then proposed. Thread-safe.
  *
  * <p>The apply loop still makes the binding authorization decision. The earlier check keeps a
  * caller without permission from reaching a plugin or learning its verdict. It uses the local
@@ -33,7 +33,7 @@ public final class AdmissionGate {
     /** Receives the commands that are admitted. */
     public interface Sink {
         CompletableFuture<Result> propose(
-                Command command, Caller caller, @Nullable ProposalTimeline timeline);
+                Validated<?> command, Caller caller, @Nullable ProposalTimeline timeline);
     }
 
     private final StateReader state;
@@ -64,40 +64,23 @@ public final class AdmissionGate {
         if (chain != null) etcdMembers.tick();
     }
 
-    /**
-     * Proposes a command if the plugins accept it. The future fails with ADMISSION_DENIED or
-     * ADMISSION_FAILED if they do not or if a member runs etcd, and otherwise completes as for
-     * {@code Node.propose}.
-     *
-     * @param user the user to report to plugins. It differs from the caller's if an API has
-     *     authorized its own user and proposes as root
-     */
-    public CompletableFuture<Result> propose(Command command, Caller caller, String user) {
-        return propose(command, caller, user, null);
-    }
 
     /**
-     * Like {@link #propose(Command, Caller, String)}.
-     *
-     * @param timeline records the stages of the proposal; null if it is not traced
+     * Proposes a command if the plugins accept it. The future fails with ADMISSION_DENIED or ADMISSION_FAILED if they do not or if a member runs etcd. See {@code Kv.propose} for the parameters and the other errors.
      */
     public CompletableFuture<Result> propose(
-            Command command, Caller caller, String user, @Nullable ProposalTimeline timeline) {
+            Validated<?> valid, Caller caller, String user, @Nullable ProposalTimeline timeline) {
         AdmissionChain plugins = chain;
-        if (plugins == null) return proposer.propose(command, caller, timeline);
-        try {
-            ProposalValidator.validate(command);
-        } catch (EtcdException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-        List<Write> writes = Writes.of(command);
-        if (writes.isEmpty()) return proposer.propose(command, caller, timeline);
+        if (plugins == null) return proposer.propose(valid, caller, timeline);
+        Command command = valid.command();
+List<Write> writes = Writes.of(command);
+        if (writes.isEmpty()) return proposer.propose(valid, caller, timeline);
         return authorize(command, caller)
                 .thenRun(this::requireNoEtcdMember)
                 .thenCompose(_ ->
                         plugins.review(request(command, caller, user, writes))
                                 .exceptionallyCompose(refusal -> refuse(command, caller, refusal)))
-                .thenCompose(_ -> proposer.propose(command, caller, timeline));
+                .thenCompose(_ -> proposer.propose(valid, caller, timeline));
     }
 
     private AdmissionRequest request(

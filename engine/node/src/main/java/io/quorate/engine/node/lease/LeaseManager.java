@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  * the remaining TTL. Requests from clients are routed to the current leader; requests from peers
  * are served only while this member is the leader. Thread-safe.
  *
- * <p>The lease methods of {@code Node} delegate here and document the possible errors.
+ * <p>The methods of {@code Leases} delegate here and document the possible errors.
  */
 public final class LeaseManager {
     /** In the response to a batch: the follower should retry this renewal. */

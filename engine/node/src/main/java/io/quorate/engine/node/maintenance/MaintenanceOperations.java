@@ -37,6 +37,7 @@ public final class MaintenanceOperations {
     private final Semaphore hashPermits = new Semaphore(MAX_CONCURRENT_HASHES, true);
     private final AtomicInteger defragmentations = new AtomicInteger();
     private final StateReader state;
+    private final Runnable defragmentStore;
     private final Histogram defragDuration;
     private final Gauge defragInflight;
     private final Histogram hashDuration;
@@ -47,14 +48,15 @@ public final class MaintenanceOperations {
     /**
      * Registers the metrics.
      *
+     * @param defragmentStore returns unused space to the file system; may block commits, but never reads
      * @param onFailure stops the member after a storage error
      */
     public MaintenanceOperations(
-            StateReader state,
-            MetricRegistry registry,
+            StateReader state, Runnable defragmentStore, MetricRegistry registry,
             LongSupplier nanoTime,
             Consumer<Throwable> onFailure) {
         this.state = state;
+        this.defragmentStore = defragmentStore;
         this.defragDuration =
                 registry.histogram(
                         "etcd_disk_backend_defrag_duration_seconds",
@@ -114,7 +116,7 @@ public final class MaintenanceOperations {
         LOG.log(INFO, "defragmenting", sizeLogFields(sizeBefore, inUseBefore));
         defragmentations.incrementAndGet();
         try {
-            state.storage().defragment();
+            defragmentStore.run();
             defragDuration.observeNanos(nanoTime.getAsLong() - start);
         } catch (StorageException.NoSpaceException | StorageException.ClosedException e) {
             // Not fatal: the old files are intact.

@@ -1,5 +1,8 @@
 package io.quorate.engine.node.proposal;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import io.quorate.engine.state.command.Result;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.quorate.api.common.InvalidValueException;
@@ -29,9 +32,7 @@ import java.util.Optional;
 /**
  * Validates the content of a proposal before it reaches the Raft log. Thread-safe.
  *
- * <p>A proposal enters Raft in two places, and both call this class: {@link Proposer} for all APIs
- * and background tasks of this member, and {@code PeerManager} for proposals that other members
- * forward. The rules do not depend on a member's flags, so a leader accepts whatever its followers
+ * <p>A proposal enters Raft in two places: {@link Proposer}, which takes only {@link Validated} commands, for all APIs and background tasks of this member, and {@code PeerManager} for proposals that other members forward. The rules do not depend on a member's flags, so a leader accepts whatever its followers
  * accept, provided that it has the memory to decode it.
  *
  * <p>The rules are not evaluated again when an entry is applied. Some members may have stored the
@@ -53,19 +54,45 @@ public final class ProposalValidator {
     private ProposalValidator() {}
 
     /**
-     * Validates a command. The switches have no default, so a new command needs a rule to compile.
+     * Validates a command, regardless of {@code --max-txn-ops}, which may differ between members.
      *
      * @throws EtcdException if the command must not be proposed
      */
-    public static void validate(Command command) {
+    public static <C extends Command> Validated<C> validate(C command) {
+        return validate(command, Integer.MAX_VALUE);
+    }
+
+    /**
+     * Validates the command of a client.
+     *
+     * @param maxTxnOps the value of {@code --max-txn-ops}
+     * @throws EtcdException if the command must not be proposed
+     */
+    public static <C extends Command> Validated<C> validate(C command, int maxTxnOps) {
+        check(command, maxTxnOps);
+        return new Validated<>(command);
+    }
+
+    /** Starts a proposal if the command is valid, and otherwise returns a failed future. */
+    public static CompletableFuture<Result> ifValid(Command command, Function<Validated<?>, CompletableFuture<Result>> proposal) {
+        Validated<?> valid;
+        try {
+            valid = validate(command);
+        } catch (EtcdException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return proposal.apply(valid);
+    }
+
+    /** The switches have no default, so a new command needs a rule to compile. */
+    private static void check(Command command, int maxTxnOps) {
         switch (command) {
             case Command.Put put -> RequestValidator.check(put);
             case Command.DeleteRange delete -> RequestValidator.check(delete);
             case Command.Txn txn -> {
-                checkNestingDepth(txn, 1);
-                // --max-txn-ops may differ between members; the KV service enforces it.
-                RequestValidator.check(txn, Integer.MAX_VALUE);
-            }
+                RequestValidator.check(txn, maxTxnOps);
+ checkNestingDepth(txn, 1);
+}
             case Command.MemberAdd(Member member) -> {
                 if (MembershipChangeCodec.isReservedId(member.id())) {
                     throw EtcdError.RESERVED_MEMBER_ID.exception();
@@ -81,8 +108,8 @@ public final class ProposalValidator {
             case Command.Downgrade(DowngradeInfo info) -> {
                 if (info.enabled()) RequestValidator.checkVersion(info.targetVersion());
             }
-            case Command.V2Write(V2Command change) -> validate(change);
-            case AuthCommand auth -> validate(auth);
+            case Command.V2Write(V2Command change) -> check(change);
+            case AuthCommand auth -> check(auth);
             // Any field value is safe here: applying the command accepts or rejects it.
             case Command.Compact _,
                     Command.LeaseGrant _,
@@ -129,7 +156,7 @@ public final class ProposalValidator {
         }
     }
 
-    private static void validate(AuthCommand command) {
+    private static void check(AuthCommand command) {
         switch (command) {
             case AuthCommand.UserAdd add -> checkNameLength(add.request().getName());
             case AuthCommand.RoleAdd add -> checkNameLength(add.request().getName());
@@ -154,7 +181,7 @@ public final class ProposalValidator {
         }
     }
 
-    private static void validate(V2Command command) {
+    private static void check(V2Command command) {
         switch (command) {
             case V2Command.Set set -> {
                 checkPathLimits(set.path());

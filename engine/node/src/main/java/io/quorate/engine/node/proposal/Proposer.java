@@ -85,20 +85,17 @@ public final class Proposer {
         return propose(command, Caller.ANONYMOUS);
     }
 
-    /**
-     * Proposes a command on behalf of a caller; see {@code Node.propose} for the possible errors.
-     */
+    /** Validates a command, and proposes it on behalf of a caller. */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
-        return propose(command, caller, null);
+        return ProposalValidator.ifValid(command, valid -> propose(valid, caller, null));
     }
 
     /**
-     * Like {@link #propose(Command, Caller)}.
+     * Proposes a command on behalf of a caller; see {@code Kv.propose} for the possible errors.
      *
      * @param timeline records the stages of the proposal; null if it is not traced
      */
-    public CompletableFuture<Result> propose(
-            Command command, Caller caller, @Nullable ProposalTimeline timeline) {
+    public CompletableFuture<Result> propose(Validated<?> command, Caller caller, @Nullable ProposalTimeline timeline) {
         return propose(command, caller, ANY_TERM, false, timeline);
     }
 
@@ -107,7 +104,7 @@ public final class Proposer {
      * leader of the given term.
      */
     public CompletableFuture<Result> propose(Command command, long term) {
-        return propose(command, state.auth().root(), term, false, null);
+        return ProposalValidator.ifValid(command, valid -> propose(valid, state.auth().root(), term, false, null));
     }
 
     /**
@@ -115,11 +112,10 @@ public final class Proposer {
      * may have been lost; see {@link ProposalRetries}.
      */
     public CompletableFuture<Result> proposeIdempotent(Command command) {
-        return propose(command, Caller.ANONYMOUS, ANY_TERM, true, null);
+        return ProposalValidator.ifValid(command, valid -> propose(valid, Caller.ANONYMOUS, ANY_TERM, true, null));
     }
 
-    private CompletableFuture<Result> propose(
-            Command command,
+    private CompletableFuture<Result> propose(Validated<?> valid,
             Caller caller,
             long term,
             boolean idempotent,
@@ -127,12 +123,8 @@ public final class Proposer {
         if (inbox.isStopping()) {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
-        try {
-            ProposalValidator.validate(command);
-        } catch (EtcdException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-        if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
+        Command command = valid.command();
+if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
                 && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.engine.node.proposal.ProposalValidator;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.MetricRegistry;
@@ -91,7 +92,7 @@ class AdmissionGateTest {
         var delete = new Command.DeleteRange(bytes("c"), bytes("d"));
         var nested = txn(List.of(touch), List.of(delete));
         Command txn = txn(List.of(putCommand("a", "1")), List.of(nested));
-        assertEquals(EtcdError.ADMISSION_DENIED, errorOf(node.propose(txn)));
+        assertEquals(EtcdError.ADMISSION_DENIED, errorOf(node.kv().propose(txn)));
         assertEquals(
                 "[PUT a, TOUCH b (expires), DELETE c to d]",
                 reviewed.getFirst().writes().toString());
@@ -127,7 +128,7 @@ class AdmissionGateTest {
         enable(NEVER, _ -> Verdict.accept(), this::rejectAll, this::rejectAll);
         assertEquals(
                 "etcdserver: admission denied: plugin \"p1\": no",
-                messageOf(node.propose(putCommand("a", "1"))));
+                messageOf(node.kv().propose(putCommand("a", "1"))));
         assertEquals(1, reviewed.size());
         var text = new StringBuilder();
         metrics.writeText("quorate_admission_reviews_total", text);
@@ -153,7 +154,7 @@ class AdmissionGateTest {
         assertWriteFails("timed out");
         gate.complete(Verdict.accept());
         enable(NEVER, _ -> Verdict.accept());
-        await(node.propose(putCommand("b", "1")));
+        await(node.kv().propose(putCommand("b", "1")));
         assertNull(cluster.leader().get("a"));
     }
 
@@ -162,19 +163,19 @@ class AdmissionGateTest {
                 "etcdserver: admission failed: admission plugin \"p0\" "
                         + how
                         + "; see the log of the member",
-                messageOf(node.propose(putCommand("a", "1"))));
+                messageOf(node.kv().propose(putCommand("a", "1"))));
     }
 
     @Test
     void maintenanceAndLeasesDoNotDependOnPlugins() {
-        await(node.propose(putCommand("a", "1")));
+        await(node.kv().propose(putCommand("a", "1")));
         enable(NEVER, this::rejectAll);
-        var alarm = new Alarm(node.memberId(), Alarm.NOSPACE);
-        await(node.grantLease(7, 60));
-        await(node.propose(new Command.RaiseAlarm(alarm)));
-        await(node.propose(new Command.LeaseRevoke(7)));
-        await(node.propose(new Command.Compact(2, false)));
-        await(node.propose(new Command.ClearAlarm(alarm)));
+        var alarm = new Alarm(node.cluster().memberId(), Alarm.NOSPACE);
+        await(node.leases().grant(7, 60));
+        await(node.kv().propose(new Command.RaiseAlarm(alarm)));
+        await(node.kv().propose(new Command.LeaseRevoke(7)));
+        await(node.kv().propose(new Command.Compact(2, false)));
+        await(node.kv().propose(new Command.ClearAlarm(alarm)));
         assertEquals(List.of(), reviewed);
     }
 
@@ -184,13 +185,13 @@ class AdmissionGateTest {
         enable(NEVER, this::rejectAll);
         Command put = putCommand("other", "1");
         Command txn = txn(List.of(putCommand("own", "1")), List.of(putCommand("other", "1")));
-        assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.propose(put, alice)));
-        assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.propose(txn, alice)));
-        assertEquals(EtcdError.USER_EMPTY, errorOf(node.propose(put)));
+        assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.kv().propose(put, alice)));
+        assertEquals(EtcdError.PERMISSION_DENIED, errorOf(node.kv().propose(txn, alice)));
+        assertEquals(EtcdError.USER_EMPTY, errorOf(node.kv().propose(put)));
         assertEquals(List.of(), reviewed);
 
         assertEquals(
-                EtcdError.ADMISSION_DENIED, errorOf(node.propose(putCommand("own", "1"), alice)));
+                EtcdError.ADMISSION_DENIED, errorOf(node.kv().propose(putCommand("own", "1"), alice)));
         assertEquals("alice", reviewed.getFirst().user());
         assertEquals(List.of("writer"), reviewed.getFirst().roles());
     }
@@ -204,7 +205,7 @@ class AdmissionGateTest {
                 gateThatCatchesUpWith(new AuthCommand.UserRevokeRole("alice", "writer"));
         assertEquals(
                 EtcdError.AUTH_OLD_REVISION,
-                errorOf(gate.propose(putCommand("own", "1"), alice, "alice")));
+                errorOf(gate.propose(ProposalValidator.validate(putCommand("own", "1")), alice, "alice", null)));
     }
 
     @Test
@@ -214,17 +215,17 @@ class AdmissionGateTest {
         AdmissionGate gate = gateThatCatchesUpWith(grant("other"));
         assertEquals(
                 EtcdError.ADMISSION_DENIED,
-                errorOf(gate.propose(putCommand("other", "1"), alice, "alice")));
+                errorOf(gate.propose(ProposalValidator.validate(putCommand("other", "1")), alice, "alice", null)));
     }
 
     private AdmissionGate gateThatCatchesUpWith(Command change) {
         var catchUp = new CompletableFuture<Void>();
-        var caughtUp = catchUp.thenCompose(_ -> node.propose(change, node.state().auth().root()));
+        var caughtUp = catchUp.thenCompose(_ -> node.kv().propose(change, node.state().auth().root()));
         var gate =
                 new AdmissionGate(
                         node.state(),
                         new EtcdMemberDetector(
-                                node.memberId(), node.state(), _ -> false, Runnable::run),
+                                node.cluster().memberId(), node.state(), _ -> false, Runnable::run),
                         () -> {
                             catchUp.complete(null);
                             return CompletableFuture.allOf(caughtUp);
@@ -250,7 +251,7 @@ class AdmissionGateTest {
                         grant("own"),
                         new AuthCommand.UserGrantRole("alice", "writer"),
                         new AuthCommand.Enable())) {
-            await(node.propose(command));
+            await(node.kv().propose(command));
         }
         return new Caller("alice", node.state().auth().revision());
     }

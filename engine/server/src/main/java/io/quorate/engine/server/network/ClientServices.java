@@ -10,10 +10,11 @@ import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_U
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.SERVICE_TIMEOUT;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
-import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
@@ -26,18 +27,14 @@ import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.api.tls.x509.CommonName;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.service.discovery.DiscoveryHttpService;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.http.HttpRoutes;
-import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.V3Services;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -45,7 +42,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * The APIs that the client listeners serve: the gRPC services, the JSON gateway, the HTTP
@@ -56,10 +52,10 @@ public final class ClientServices {
     private static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
 
     private final ServerConfig config;
-    private final Node node;
+    private final NodeApi node;
     private final HttpRoutes routes;
     private final MetricRegistry metrics;
-    private final RequestPolicies policies;
+    private final Pipeline pipeline;
     private final List<ServerServiceDefinition> services;
     private final OriginPolicy originPolicy;
     private final Set<String> hostNames;
@@ -68,18 +64,18 @@ public final class ClientServices {
 
     public ClientServices(
             ServerConfig config,
-            Node node,
+            NodeApi node,
             HttpRoutes routes,
             HttpExtensions extensions,
             MetricRegistry metrics,
-            RequestPolicies policies,
+            Pipeline pipeline,
             Optional<Tracer> tracer) {
         this.config = config;
         this.node = node;
         this.routes = routes;
         this.metrics = metrics;
-        this.policies = policies;
-        this.services = V3Services.create(node, serviceSettings(), policies, tracer, metrics);
+        this.pipeline = pipeline;
+        this.services = V3Services.create(node, pipeline, config.settings(), tracer, metrics);
         this.hostNames = extensions.hostNames();
         this.originPolicy = new OriginPolicy(config.get(CORS), hostNames);
         HttpHandler gatewayHandler =
@@ -133,15 +129,14 @@ public final class ClientServices {
                 config.get(SERVICE_TIMEOUT),
                 new ServiceHostEnv.Origins(config.get(CORS), config.get(HOST_WHITELIST), hostNames),
                 services,
-                V3Services.authenticator(node, serviceSettings()),
-                policies.audit(),
+                pipeline,
                 node.memory(),
                 ready);
     }
 
     /** Ends all watch streams. */
     void closeWatches() {
-        node.state().watches().close();
+        node.watches().close();
     }
 
     /** Returns the maximum size of a gRPC message. */
@@ -152,23 +147,13 @@ public final class ClientServices {
                         (long) config.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES);
     }
 
-    private ServiceSettings serviceSettings() {
-        return new ServiceSettings(config.settings(), certificateUserMapper());
-    }
 
-    /**
-     * Returns the mapping from client certificates to users, which is empty without {@code
-     * --client-cert-auth}.
-     */
-    private Function<X509Certificate, Optional<String>> certificateUserMapper() {
-        return config.get(CLIENT_CERT_AUTH) ? CommonName::of : certificate -> Optional.empty();
-    }
 
     private Optional<DiscoveryHttpService> createDiscoveryService() {
         if (config.get(DISCOVERY_SERVICE_PATH).isEmpty()) return Optional.empty();
         return Optional.of(
                 new DiscoveryHttpService(
-                        new KvTokenStore(node),
+                        new KvTokenStore(node.kv(), node.leases(), node.watches(), pipeline),
                         new TokenLimits(
                                 config.get(DISCOVERY_SERVICE_MAX_AGE),
                                 config.get(DISCOVERY_SERVICE_RATE)),
@@ -188,8 +173,7 @@ public final class ClientServices {
     private ExtensionHost createExtensionHost(HttpExtensions extensions) {
         return new ExtensionHost(
                 node,
-                metrics,
-                policies,
+                metrics, pipeline,
                 () ->
                         new GrpcGateway(
                                 services,
@@ -197,7 +181,6 @@ public final class ClientServices {
                                 node.memory().requests(),
                                 request -> false),
                 config.get(BCRYPT_COST),
-                certificateUserMapper(),
                 extensions::serverInfo);
     }
 
@@ -207,12 +190,12 @@ public final class ClientServices {
      * expects.
      */
     private boolean hasUnusedCertificateUser(HttpRequest request) {
-        if (!config.get(CLIENT_CERT_AUTH) || !node.state().auth().enabled()) {
+        if ( !node.auth().state().enabled()) {
             return false;
         }
         List<Certificate> chain = request.attributes().get(ConnectionAttributes.CERTIFICATES);
         return chain != null
                 && chain.getFirst() instanceof X509Certificate leaf
-                && CommonName.of(leaf).isPresent();
+                && pipeline.certificateUser(leaf).isPresent();
     }
 }

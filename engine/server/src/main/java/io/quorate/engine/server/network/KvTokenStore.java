@@ -1,14 +1,16 @@
 package io.quorate.engine.server.network;
 
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Leases;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.state.watch.Watches;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.service.discovery.TokenStore;
-import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
@@ -22,8 +24,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -37,10 +37,16 @@ final class KvTokenStore implements TokenStore {
     private static final String MEMBERS_PREFIX = "members/";
     private static final byte[] EMPTY = {};
 
-    private final Node node;
+    private final Kv kv;
+    private final Leases leases;
+    private final Watches watches;
+    private final Pipeline pipeline;
 
-    KvTokenStore(Node node) {
-        this.node = node;
+    KvTokenStore(Kv kv, Leases leases, Watches watches, Pipeline pipeline) {
+        this.kv = kv;
+        this.leases = leases;
+        this.watches = watches;
+        this.pipeline = pipeline;
     }
 
     private static byte[] key(String token, String name) {
@@ -56,7 +62,7 @@ final class KvTokenStore implements TokenStore {
 
     @Override
     public void create(String token, int size, Duration ttl) {
-        Result leaseGrant = await(node.grantLease(0, ttl.toSeconds(), serverCaller()));
+        Result leaseGrant = propose(leases.newGrant(0, ttl.toSeconds()));
         put(
                 key(token, SIZE_KEY),
                 String.valueOf(size),
@@ -66,17 +72,17 @@ final class KvTokenStore implements TokenStore {
 
     @Override
     public TokenState read(String token) {
-        await(node.readBarrier());
+        awaitReadIndex();
         byte[] prefix = key(token, "");
-        var result = node.state().kv().range(RangeQuery.range(prefix, prefixEnd(prefix)));
+        var result = kv.reader().range(RangeQuery.range(prefix, prefixEnd(prefix)));
         Optional<Entry> sizeEntry =
                 result.kvs().stream()
-                        .map(kv -> toEntry(kv, prefix.length))
+                        .map(stored -> toEntry(stored, prefix.length))
                         .filter(entry -> entry.id().equals(SIZE_KEY))
                         .findFirst();
         List<Entry> members =
                 result.kvs().stream()
-                        .map(kv -> toEntry(kv, prefix.length))
+                        .map(stored -> toEntry(stored, prefix.length))
                         .filter(entry -> entry.id().startsWith(MEMBERS_PREFIX))
                         .map(entry ->
                                 new Entry(
@@ -98,7 +104,7 @@ final class KvTokenStore implements TokenStore {
     @Override
     public boolean put(String token, String id, String value, boolean mustNotExist) {
         List<KeyValue> size =
-                node.state().kv().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
+                kv.reader().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
         long lease = size.isEmpty() ? 0 : size.getFirst().lease();
         return put(key(token, MEMBERS_PREFIX + id), value, lease, mustNotExist);
     }
@@ -132,7 +138,7 @@ final class KvTokenStore implements TokenStore {
         byte[] prefix = key(token, MEMBERS_PREFIX);
         Semaphore signals = new Semaphore(0);
         long deadline = System.nanoTime() + timeout.toNanos();
-        try (WatchStream stream = node.state().watches().open(signals::release)) {
+        try (WatchStream stream = watches.open(signals::release)) {
             stream.create(0, WatchQuery.range(prefix, prefixEnd(prefix), revision));
             do {
                 for (WatchMessage message = stream.next();
@@ -150,29 +156,23 @@ final class KvTokenStore implements TokenStore {
         }
     }
 
-    private Result propose(Command command) {
-        // The clients of the registry are anonymous, so admission plugins must not take them for
-        // root.
-        return await(node.admission().propose(command, serverCaller(), ""));
-    }
-
     /**
-     * Returns the root user while auth is enabled, because the registry's keys belong to the
-     * server.
+     * Proposes as root, because the registry's keys belong to the server. Admission plugins see an
+     * anonymous user, because the clients of the registry are anonymous.
      */
-    private Caller serverCaller() {
-        AuthState auth = node.state().auth();
-        return auth.enabled() ? new Caller("root", auth.revision()) : Caller.ANONYMOUS;
+    private Result propose(Command command) {
+        try (RequestContext context = pipeline.beginInternal()) {
+            return context.propose(command, context.authState().root());
+        } catch (EtcdException e) {
+            throw new UnavailableException(e.getMessage(), e);
+        }
     }
 
-    private static <T> T await(CompletableFuture<T> future) {
-        try {
-            return future.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof EtcdException cause) {
-                throw new UnavailableException(cause.getMessage(), cause);
-            }
-            throw e;
+    private void awaitReadIndex() {
+        try (RequestContext context = pipeline.beginInternal()) {
+            context.awaitReadIndex();
+        } catch (EtcdException e) {
+            throw new UnavailableException(e.getMessage(), e);
         }
     }
 }

@@ -153,7 +153,7 @@ public final class PeerNetwork implements TransportFactory {
     private boolean admitsUnknownPeer(long memberId) {
         Node startedNode = node;
         return startedNode != null
-                && (startedNode.leader() == 0
+                && (startedNode.cluster().leader() == 0
                         || startedNode.state().membership().isRemoved(memberId));
     }
 

@@ -114,7 +114,7 @@ final class DiscoveredClusterIT extends ClusterTestBase {
         Set<Long> clusterIds = new HashSet<>();
         for (EtcdServer server : servers) {
             server.ready().get(60, TimeUnit.SECONDS);
-            clusterIds.add(server.node().clusterId());
+            clusterIds.add(server.node().cluster().clusterId());
         }
         assertEquals(1, clusterIds.size());
         put(servers.getFirst(), "key", "value");

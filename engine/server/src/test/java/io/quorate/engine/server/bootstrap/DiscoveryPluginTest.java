@@ -51,12 +51,12 @@ class DiscoveryPluginTest {
         long id = MemberIds.memberId(List.of(PEER_URL), "eu");
         try (EtcdServer server = EtcdServer.start(config("plugins", Map.of("region", "eu")))) {
             server.ready().get(60, TimeUnit.SECONDS);
-            assertEquals(id, server.node().memberId());
+            assertEquals(id, server.node().cluster().memberId());
             assertEquals("a", server.node().state().membership().members().getFirst().name());
         }
         try (EtcdServer server = EtcdServer.start(config("none", Map.of()))) {
             server.ready().get(60, TimeUnit.SECONDS);
-            assertEquals(id, server.node().memberId());
+            assertEquals(id, server.node().cluster().memberId());
         }
     }
 

@@ -90,11 +90,11 @@ final class ServerTlsIT {
         // The joining member also fetches the member list over TLS.
         EtcdServer joinedMember = start("d", true, transport);
         joinedMember.ready().get(60, TimeUnit.SECONDS);
-        promoteViaFollower(joinedMember.node().memberId());
+        promoteViaFollower(joinedMember.node().cluster().memberId());
         try (Client client = connect("d", joinedMember)) {
             // The linearizable read ensures that this member has applied its promotion.
             assertEquals("value", client.kv().get("key").get().getValue().toStringUtf8());
-            assertFalse(joinedMember.node().status().learner());
+            assertFalse(joinedMember.node().maintenance().status().learner());
         }
         String body = httpsGet("a", servers.get(0).clientUrls().getFirst(), "/version");
         assertTrue(body.startsWith("{\"etcdserver\":\""), body);
@@ -198,7 +198,7 @@ final class ServerTlsIT {
     private void promoteViaFollower(long learnerId) {
         List<String> names = List.of("a", "b", "c");
         int followerIndex =
-                servers.get(0).node().leader() == servers.get(0).node().memberId() ? 1 : 0;
+                servers.get(0).node().cluster().leader() == servers.get(0).node().cluster().memberId() ? 1 : 0;
         try (Client client = connect(names.get(followerIndex), servers.get(followerIndex))) {
             ClusterTestBase.retryChange(() -> client.cluster().promote(learnerId));
         }

@@ -44,7 +44,7 @@ final class TransportChangeIT extends ClusterTestBase {
         }
 
         for (EtcdServer server : servers.values()) await(() -> fallbackPeers(server) == 0);
-        assertEquals(503, requestStream("c", servers.get("a").node().memberId()));
+        assertEquals(503, requestStream("c", servers.get("a").node().cluster().memberId()));
         put(servers.get("a"), "key", "done");
         assertEquals("done", get(servers.get("c"), "key"));
     }
@@ -56,11 +56,11 @@ final class TransportChangeIT extends ClusterTestBase {
         EtcdServer c = servers.get("c");
         await(() -> fallbackPeers(a) == 1 && fallbackPeers(c) == 2);
 
-        await(() -> requestStream("a", servers.get("b").node().memberId()) == 503);
+        await(() -> requestStream("a", servers.get("b").node().cluster().memberId()) == 503);
         await(() -> requestStream("a", UNKNOWN_MEMBER_ID) == 503);
-        assertEquals(200, requestStream("a", c.node().memberId()));
+        assertEquals(200, requestStream("a", c.node().cluster().memberId()));
 
-        long removedId = c.node().memberId();
+        long removedId = c.node().cluster().memberId();
         servers.remove("c").close();
         retryChange(() -> removeMember(a, removedId));
         await(() -> fallbackPeers(a) == 0);
@@ -106,7 +106,7 @@ final class TransportChangeIT extends ClusterTestBase {
                 X-PeerURLs: http://127.0.0.1:1\r
                 \r
                 """
-                        .formatted(senderId, servers.get(name).node().clusterId());
+                        .formatted(senderId, servers.get(name).node().cluster().clusterId());
         try (var socket = new Socket("127.0.0.1", peerUrlsByName.get(name).port())) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             var in = new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII);

@@ -88,7 +88,7 @@ class MemberBackupTest {
             member.put("key", "v3-value");
             member.v2Request("/foo", "value=bar");
             v2Response = member.v2Request("/foo", "");
-            memberId = member.server.node().status().memberId();
+            memberId = member.server.node().maintenance().status().memberId();
             hash = member.hashKv();
             assertThrows(
                     StorageException.LockedException.class,
@@ -110,7 +110,7 @@ class MemberBackupTest {
                     new LiveMember(directory.resolve(sourceDirName + "-all"), "file")) {
                 assertEquals(v2Response, backupMember.v2Request("/foo", ""));
                 assertEquals(hash, backupMember.hashKv());
-                assertNotEquals(memberId, backupMember.server.node().status().memberId());
+                assertNotEquals(memberId, backupMember.server.node().maintenance().status().memberId());
             }
         }
         ConfigException notEmptyError =

@@ -195,7 +195,7 @@ class CrashMatrixIT {
                 state.commit(Durability.SYNC); // not awaited, so it overlaps later steps
             } else if (roll < 94) await(state.commit(Durability.SYNC));
             else if (roll < 97) log.compact(syncAndGetAppliedIndex(state));
-            else state.storage().defragment();
+            else state.defragment();
         }
 
         private long syncAndGetAppliedIndex(StateWriter state) {

@@ -44,7 +44,7 @@ class CatchUpFairnessTest {
                     };
             var options = new StateOptions(0, 0, MemoryBudget.ofHeap(25_000_000));
             fixture.state = StateWriter.open(store, options, Runnable::run);
-            permits = fixture.state.watches().memory.batchReads;
+            permits = fixture.state.watches().hub.memory.batchReads;
             assertEquals(1, permits.drainPermits());
 
             List<FutureTask<String>> results = new ArrayList<>();

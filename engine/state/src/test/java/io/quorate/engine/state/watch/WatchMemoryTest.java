@@ -46,7 +46,7 @@ class WatchMemoryTest {
         fixture.state =
                 StateWriter.open(
                         fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
-        hub = fixture.state.watches();
+        hub = fixture.state.watches().hub;
     }
 
     @AfterEach

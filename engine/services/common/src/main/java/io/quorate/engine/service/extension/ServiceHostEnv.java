@@ -1,9 +1,9 @@
 package io.quorate.engine.service.extension;
 
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.engine.service.policy.AuditTrail;
 
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,8 @@ import javax.net.ssl.SSLContext;
  * @param maxMessageBytes the maximum size of a request or response
  * @param timeout the limit for each invocation of a plugin
  * @param origins the settings that restrict requests from browsers
- * @param v3Services the v3 API, including its interceptors
+ * @param v3Services the v3 API, behind the pipeline
+ * @param pipeline authenticates and audits the plugins' own methods
  * @param ready connections wait until this completes, because the auth state may be stale before
  */
 public record ServiceHostEnv(
@@ -35,8 +36,7 @@ public record ServiceHostEnv(
         Duration timeout,
         Origins origins,
         List<ServerServiceDefinition> v3Services,
-        CallAuthenticator authenticator,
-        Optional<AuditTrail> audit,
+        Pipeline pipeline,
         MemoryBudget memory,
         CompletableFuture<Void> ready) {
     /**

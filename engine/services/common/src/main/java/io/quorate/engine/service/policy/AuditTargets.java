@@ -1,5 +1,7 @@
 package io.quorate.engine.service.policy;
 
+import com.google.protobuf.ByteString;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.spi.audit.AuditRecord.Target;
@@ -33,6 +35,26 @@ public final class AuditTargets {
         if (omitIfFull()) return this;
         targets.add(new Target("key", escape(key), escape(end)));
         return this;
+    }
+
+    /** Adds a key. */
+    public AuditTargets addKey(ByteString key) {
+        return addKey(ZeroCopyBytes.of(key));
+    }
+
+    /** Like {@link #addKeyRange(byte[], byte[])}. */
+    public AuditTargets addKeyRange(ByteString key, ByteString end) {
+        return addKeyRange(ZeroCopyBytes.of(key), ZeroCopyBytes.of(end));
+    }
+
+    /** Adds a lease. */
+    public AuditTargets addLease(long id) {
+        return add("lease", Long.toHexString(id));
+    }
+
+    /** Adds a member. */
+    public AuditTargets addMember(long id) {
+        return add("member", Long.toHexString(id));
     }
 
     /** Adds a target other than a key, such as a user or a role. */

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.policy;
 
+import java.util.function.Predicate;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.service.policy.RequestLimit.Scope;
@@ -54,28 +55,23 @@ public final class RequestLimiter {
         void sleep(long nanos) throws InterruptedException;
     }
 
-    /**
-     * The properties of a request that limits depend on. Called on the request's thread, and only
-     * when a limit needs the value.
-     */
-    public interface RequestInfo {
+    /** The user of a request. Called on the request's thread, and only when a limit needs it. */
+    public interface User {
         /** Returns the user name, or an empty string for an anonymous request. */
-        String user();
+        String name();
 
         /** Returns whether the user has a role. */
         boolean hasRole(String role);
-
-        /** Returns whether any key or range start of the request has the given prefix. */
-        boolean touchesPrefix(byte[] prefix);
-
-        /** Returns the size of the request in bytes. */
-        long bytes();
-
-        /** Returns whether the request is exempt from the global ({@code all}) limit. */
-        default boolean hasPriority() {
-            return false;
-        }
     }
+
+    /**
+     * The properties of a request that limits depend on, apart from its user.
+     *
+     * @param bytes the size of the request
+     * @param touchesPrefix whether any key or range start of the request has a given prefix
+     * @param hasPriority whether the request is exempt from the global ({@code all}) limit
+     */
+    public record Cost(long bytes, Predicate<byte[]> touchesPrefix, boolean hasPriority) {}
 
     public RequestLimiter(List<RequestLimit> limits, MetricRegistry metrics) {
         this(limits, metrics, MAX_WAIT, System::nanoTime, TimeUnit.NANOSECONDS::sleep);
@@ -108,10 +104,10 @@ public final class RequestLimiter {
      * @return a permit to close when the request completes, or empty if the request is rejected or
      *     the thread is interrupted
      */
-    public Optional<Permit> acquire(RequestInfo request) {
+    public Optional<Permit> acquire(User user, Cost cost) {
         List<Bucket> buckets = new ArrayList<>(2);
         for (LimitState state : limits) {
-            if (state.appliesTo(request)) buckets.add(state.bucket(request));
+            if (state.appliesTo(user, cost)) buckets.add(state.bucket(user));
         }
         Permit permit = new Permit(buckets);
         long deadline = nanoClock.getAsLong() + maxWait.toNanos();
@@ -121,7 +117,7 @@ public final class RequestLimiter {
                     return reject(bucket, permit);
                 }
                 permit.slotsHeld++;
-                long delayNanos = bucket.reserve(request.bytes(), nanoClock.getAsLong(), deadline);
+                long delayNanos = bucket.reserve(cost.bytes(), nanoClock.getAsLong(), deadline);
                 if (delayNanos < 0) return reject(bucket, permit);
                 if (delayNanos > 0) sleeper.sleep(delayNanos);
             }
@@ -183,16 +179,16 @@ public final class RequestLimiter {
                             limit.label());
         }
 
-        boolean appliesTo(RequestInfo request) {
+        boolean appliesTo(User user, Cost cost) {
             return switch (limit.scope()) {
                 case USER ->
                         isPerUser()
-                                ? !request.user().isEmpty()
-                                        && !usersWithIndividualLimit.contains(request.user())
-                                : request.user().equals(limit.name());
-                case ROLE -> !request.user().isEmpty() && request.hasRole(limit.name());
-                case PREFIX -> request.touchesPrefix(prefix);
-                case ALL -> !request.hasPriority();
+                                ? !user.name().isEmpty()
+                                        && !usersWithIndividualLimit.contains(user.name())
+                                : user.name().equals(limit.name());
+                case ROLE -> !user.name().isEmpty() && user.hasRole(limit.name());
+                case PREFIX -> cost.touchesPrefix().test(prefix);
+                case ALL -> !cost.hasPriority();
             };
         }
 
@@ -200,8 +196,8 @@ public final class RequestLimiter {
             return limit.scope() == Scope.USER && limit.name().equals(RequestLimit.EACH_USER);
         }
 
-        Bucket bucket(RequestInfo request) {
-            String key = isPerUser() ? request.user() : "";
+        Bucket bucket(User user) {
+            String key = isPerUser() ? user.name() : "";
             if (buckets.size() >= MAX_IDLE_BUCKETS && !buckets.containsKey(key)) {
                 long now = nanoClock.getAsLong();
                 buckets.values().removeIf(bucket -> bucket.isIdle(limit, now));

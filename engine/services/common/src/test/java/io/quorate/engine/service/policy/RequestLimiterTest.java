@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.service.policy.RequestLimiter.Permit;
-import io.quorate.engine.service.policy.RequestLimiter.RequestInfo;
 
 import org.junit.jupiter.api.Test;
 
@@ -43,27 +42,31 @@ class RequestLimiterTest {
     }
 
     /** A request whose user has the role "batch" if the user name starts with "job". */
-    private record FakeRequest(String user, String key, long bytes) implements RequestInfo {
+    private record FakeRequest(String user, String key, long bytes) implements RequestLimiter.User {
+ @Override
+ public String name() {
+ return user;
+ }
+
         @Override
         public boolean hasRole(String role) {
             return role.equals("batch") && user.startsWith("job");
         }
 
-        @Override
-        public boolean touchesPrefix(byte[] prefix) {
-            return key.startsWith(new String(prefix, StandardCharsets.UTF_8));
+        Optional<Permit> acquireFrom(RequestLimiter limiter) {
+            return limiter.acquire(this, new RequestLimiter.Cost(bytes, prefix -> key.startsWith(new String(prefix, StandardCharsets.UTF_8)), false));
         }
     }
 
-    private static RequestInfo request(String user, String key, long bytes) {
+    private static FakeRequest request(String user, String key, long bytes) {
         return new FakeRequest(user, key, bytes);
     }
 
     /** Sends requests sequentially and returns how many were admitted. */
-    private static int countAdmitted(RequestLimiter limiter, int count, RequestInfo request) {
+    private static int countAdmitted(RequestLimiter limiter, int count, FakeRequest request) {
         int admittedCount = 0;
         for (int i = 0; i < count; i++) {
-            Optional<Permit> permit = limiter.acquire(request);
+            Optional<Permit> permit = request.acquireFrom(limiter);
             permit.ifPresent(Permit::close);
             if (permit.isPresent()) admittedCount++;
         }
@@ -110,15 +113,15 @@ class RequestLimiterTest {
     @Test
     void largeResponseDelaysLaterRequests() {
         RequestLimiter limiter = newLimiter("prefix:/big/ bytes=1000");
-        Permit permit = limiter.acquire(request("", "/big/1", 100)).orElseThrow();
+        Permit permit = request("", "/big/1", 100).acquireFrom(limiter).orElseThrow();
         permit.recordResponse(1300);
         permit.close();
         assertTrue(
-                limiter.acquire(request("", "/big/2", 1)).isEmpty(),
+                request("", "/big/2", 1).acquireFrom(limiter).isEmpty(),
                 "a delay of 1.3 s exceeds the maximum wait");
-        assertTrue(limiter.acquire(request("", "/small", 1)).isPresent());
+        assertTrue(request("", "/small", 1).acquireFrom(limiter).isPresent());
         now += SECOND;
-        assertTrue(limiter.acquire(request("", "/big/2", 1)).isPresent());
+        assertTrue(request("", "/big/2", 1).acquireFrom(limiter).isPresent());
         assertEquals(0.3, waitedNanos / (double) SECOND, 0.001);
     }
 
@@ -131,15 +134,15 @@ class RequestLimiterTest {
                         Duration.ZERO,
                         () -> now,
                         nanos -> {});
-        Permit first = limiter.acquire(request("job1", "a", 1)).orElseThrow();
-        limiter.acquire(request("job2", "a", 1)).orElseThrow();
-        assertTrue(limiter.acquire(request("job3", "a", 1)).isEmpty());
-        assertTrue(limiter.acquire(request("alice", "a", 1)).isPresent());
+        Permit first = request("job1", "a", 1).acquireFrom(limiter).orElseThrow();
+        request("job2", "a", 1).acquireFrom(limiter).orElseThrow();
+        assertTrue(request("job3", "a", 1).acquireFrom(limiter).isEmpty());
+        assertTrue(request("alice", "a", 1).acquireFrom(limiter).isPresent());
         first.close();
         first.close();
-        assertTrue(limiter.acquire(request("job3", "a", 1)).isPresent());
+        assertTrue(request("job3", "a", 1).acquireFrom(limiter).isPresent());
         assertTrue(
-                limiter.acquire(request("job3", "a", 1)).isEmpty(),
+                request("job3", "a", 1).acquireFrom(limiter).isEmpty(),
                 "closing a permit twice must release only one slot");
     }
 
@@ -159,9 +162,9 @@ class RequestLimiterTest {
     @Test
     void rejectedRequestDoesNotConsumeWiderLimit() {
         RequestLimiter limiter = newLimiter("all requests=1000", "user:a bytes=10");
-        Permit permit = limiter.acquire(request("a", "a", 100)).orElseThrow();
+        Permit permit = request("a", "a", 100).acquireFrom(limiter).orElseThrow();
         permit.close();
-        assertFalse(limiter.acquire(request("a", "a", 1)).isPresent());
+        assertFalse(request("a", "a", 1).acquireFrom(limiter).isPresent());
         assertEquals(100, countAdmitted(limiter, 100, request("b", "a", 1)));
         assertEquals(0, waitedNanos, "the burst must cover 100 requests after the first");
     }

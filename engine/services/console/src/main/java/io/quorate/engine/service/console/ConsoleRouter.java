@@ -1,5 +1,7 @@
 package io.quorate.engine.service.console;
 
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.node.NodeApi;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
@@ -20,7 +22,6 @@ import io.quorate.engine.service.console.status.MetricsQuery;
 import io.quorate.engine.service.console.status.SupportBundleQuery;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServerInfo;
-import io.quorate.engine.state.StateReader;
 
 import java.time.InstantSource;
 import java.util.List;
@@ -75,14 +76,15 @@ final class ConsoleRouter {
         this.originGuard = new SameOriginGuard(serverInfo.hostNames());
         this.v3Gateway = host.v3Gateway().get();
         this.handlers = createHandlers(host, serverInfo, clock);
-        this.dispatcher = new QueryDispatcher(host, clock);
+        this.dispatcher = new QueryDispatcher(host);
     }
 
     private static Map<String, QueryHandler> createHandlers(
             ExtensionHost host, ServerInfo serverInfo, InstantSource clock) {
-        StateReader state = host.node().state();
+        NodeApi node = host.node();
+ KvReader keys = node.kv().reader();
         var metrics = new MetricsQuery(host.metrics());
-        var cluster = new ClusterStatusCollector(host.node(), serverInfo, metrics, clock);
+        var cluster = new ClusterStatusCollector(node.cluster(), node.maintenance(), node.kv(), serverInfo, metrics, clock);
         return Map.ofEntries(
                 Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
                 Map.entry(
@@ -90,13 +92,13 @@ final class ConsoleRouter {
                 Map.entry("key-access", QueryHandler.aboutAccounts(AccountQueries::keyAccess)),
                 Map.entry("cluster", context -> cluster.collect()),
                 Map.entry("chart-metrics", context -> metrics.chartMetrics()),
-                Map.entry("children", new ChildrenQuery(state)),
-                Map.entry("search", new SearchQuery(state)),
-                Map.entry("history", new KeyHistoryQuery(state)),
-                Map.entry("large-prefixes", new LargePrefixesQuery(state)),
-                Map.entry("busy-prefixes", new BusyPrefixesQuery(state)),
-                Map.entry("leases", new LeasesQuery(host.node())),
-                Map.entry("queues", new LockQueuesQuery(state)),
+                Map.entry("children", new ChildrenQuery(keys)),
+                Map.entry("search", new SearchQuery(keys)),
+                Map.entry("history", new KeyHistoryQuery(keys)),
+                Map.entry("large-prefixes", new LargePrefixesQuery(keys)),
+                Map.entry("busy-prefixes", new BusyPrefixesQuery(keys, node.maintenance().storage())),
+                Map.entry("leases", new LeasesQuery(node.leases())),
+                Map.entry("queues", new LockQueuesQuery(keys, node.leases().reader())),
                 Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));
     }
 

@@ -147,7 +147,7 @@ class ServiceHostIT {
                             .getToken());
         }
         TOKENS.put("forger", "forged.1");
-        pool = server.node().memory().connections();
+        pool = server.node().api().memory().connections();
         idleBytes = pool.usedBytes();
     }
 

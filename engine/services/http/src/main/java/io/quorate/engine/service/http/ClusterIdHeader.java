@@ -1,10 +1,10 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.Cluster;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
-import io.quorate.engine.node.Node;
 
 /**
  * The {@code X-Etcd-Cluster-ID} header, with which members detect requests from another cluster.
@@ -15,7 +15,7 @@ final class ClusterIdHeader {
     private ClusterIdHeader() {}
 
     /** Returns the header with this member's cluster ID. */
-    static Header of(Node node) {
-        return HeaderValues.create(NAME, Long.toHexString(node.clusterId()));
+    static Header of(Cluster cluster) {
+        return HeaderValues.create(NAME, Long.toHexString(cluster.clusterId()));
     }
 }

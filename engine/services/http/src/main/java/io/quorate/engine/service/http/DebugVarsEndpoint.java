@@ -1,5 +1,6 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.Maintenance;
 import com.sun.management.UnixOperatingSystemMXBean;
 
 import io.helidon.http.Header;
@@ -11,7 +12,6 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.server.filter.PlainResponses;
-import io.quorate.engine.node.Node;
 
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -30,7 +30,7 @@ final class DebugVarsEndpoint implements HttpService {
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/json; charset=utf-8");
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private final Node node;
+    private final Maintenance maintenance;
     private final String commandLine;
 
     /**
@@ -39,8 +39,8 @@ final class DebugVarsEndpoint implements HttpService {
      * @param commandLine the arguments, with secrets redacted. JVM arguments may contain secrets
      *     and are never shown
      */
-    DebugVarsEndpoint(Node node, List<String> commandLine) {
-        this.node = node;
+    DebugVarsEndpoint(Maintenance maintenance, List<String> commandLine) {
+        this.maintenance = maintenance;
         this.commandLine =
                 commandLine.stream().map(JsonWriter::quote).collect(Collectors.joining(","));
     }
@@ -57,7 +57,7 @@ final class DebugVarsEndpoint implements HttpService {
             vars.add("\"file_descriptor_limit\": " + os.getMaxFileDescriptorCount());
         }
         vars.add("\"memstats\": " + memoryStatsJson());
-        vars.add("\"raft.status\": " + node.raftStatusJson().join());
+        vars.add("\"raft.status\": " + maintenance.raftStatusJson().join());
         response.header(CONTENT_TYPE);
         PlainResponses.send(request, response, "{\n" + String.join(",\n", vars) + "\n}\n");
     }

@@ -1,5 +1,8 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
 import io.helidon.http.Status;
 import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
@@ -10,7 +13,6 @@ import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.service.tracing.TraceSpan;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.state.model.Alarm;
@@ -34,7 +36,7 @@ import java.util.concurrent.CompletionException;
  * subpath of {@code /livez} or {@code /readyz}.
  *
  * <p>The main check is a range read, which takes the same path as a client's read. It also fails
- * while the member is {@linkplain Node#stallReason stalled}.
+ * while the member is {@linkplain Maintenance#stallReason stalled}.
  */
 final class HealthEndpoints implements HttpService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.http");
@@ -44,15 +46,19 @@ final class HealthEndpoints implements HttpService {
             RangeQuery.range(new byte[] {0}, new byte[] {0})
                     .with(query -> query.setLimit(1).setKeysOnly(true));
 
-    private final Node node;
+    private final Kv kv;
+    private final Cluster cluster;
+    private final Maintenance maintenance;
     private final MetricRegistry metrics;
     private final Optional<Tracer> tracer;
     private final Counter successes;
     private final Counter failures;
 
-    HealthEndpoints(Node node, MetricRegistry metrics, Optional<Tracer> tracer) {
+    HealthEndpoints(Kv kv, Cluster cluster, Maintenance maintenance, MetricRegistry metrics, Optional<Tracer> tracer) {
         this.tracer = tracer;
-        this.node = node;
+        this.kv = kv;
+        this.cluster = cluster;
+        this.maintenance = maintenance;
         this.metrics = metrics;
         successes =
                 metrics.counter(
@@ -103,7 +109,7 @@ final class HealthEndpoints implements HttpService {
 
     /** Returns why the member is unhealthy, or an empty string if it is healthy. */
     private String unhealthyReason(Set<String> excludedAlarms, boolean serializable) {
-        for (Alarm alarm : node.alarms()) {
+        for (Alarm alarm : maintenance.alarms()) {
             if (!excludedAlarms.contains(alarm.typeName())) {
                 return switch (alarm.type()) {
                     case Alarm.NOSPACE, Alarm.CORRUPT -> "ALARM " + alarm.typeName();
@@ -111,7 +117,7 @@ final class HealthEndpoints implements HttpService {
                 };
             }
         }
-        if (!serializable && !node.expectsLeader()) {
+        if (!serializable && !cluster.expectsLeader()) {
             return "RAFT NO LEADER";
         }
         String failureMessage =
@@ -244,7 +250,7 @@ final class HealthEndpoints implements HttpService {
     }
 
     private String checkNotCorrupt() {
-        boolean corrupt = node.alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT);
+        boolean corrupt = maintenance.alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT);
         return corrupt ? "alarm activated: CORRUPT" : "";
     }
 
@@ -258,12 +264,12 @@ final class HealthEndpoints implements HttpService {
 
     private String checkRead(boolean linearizable) {
         // A read from memory would succeed on a stalled member, and any other might never return.
-        Optional<String> stallReason = node.stallReason();
+        Optional<String> stallReason = maintenance.stallReason();
         if (stallReason.isPresent()) return stallReason.get();
         TraceSpan span = tracer.isPresent() ? tracer.get().startOperation("range") : null;
         try {
-            if (linearizable) node.readBarrier().join();
-            node.state().kv().range(FIRST_KEY_QUERY);
+            if (linearizable) kv.readBarrier().join();
+            kv.reader().range(FIRST_KEY_QUERY);
             return "";
         } catch (CompletionException e) {
             return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
@@ -287,8 +293,8 @@ final class HealthEndpoints implements HttpService {
 
     private String checkNotLearner() {
         boolean learner =
-                node.state().membership().members().stream()
-                        .anyMatch(member -> member.id() == node.memberId() && member.learner());
+                cluster.membership().members().stream()
+                        .anyMatch(member -> member.id() == cluster.memberId() && member.learner());
         return learner ? "not supported for learner" : "";
     }
 }

@@ -1,5 +1,8 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.Status;
 import io.helidon.webserver.http.FilterChain;
@@ -12,7 +15,6 @@ import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.MetricRegistry;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.service.tracing.Tracer;
 
 import java.time.Clock;
@@ -39,14 +41,14 @@ public final class HttpRoutes {
     private final CorsFilter corsFilter;
 
     /** Creates the routes for a member that accepts any host name. */
-    public HttpRoutes(Node node, MetricRegistry metrics, Set<String> corsOrigins) {
-        this(node, metrics, corsOrigins, ANY_HOST, List.of("etcd"), "", Optional.empty());
+    public HttpRoutes(NodeApi node, MetricRegistry metrics, Set<String> corsOrigins) { this(node, new Pipeline(node, RequestPolicies.NONE), metrics, corsOrigins, ANY_HOST, List.of("etcd"), "", Optional.empty());
     }
 
     /**
      * Creates the routes.
      *
      * @param node must outlive the routes
+     * @param pipeline authorizes the promotions that other members forward
      * @param metrics the registry served at {@code /metrics}; process metrics are added to it
      * @param corsOrigins the allowed CORS origins, or {@link #NO_ORIGINS}
      * @param hostAllowlistFilter the names allowed in the Host header on client listeners, without
@@ -56,8 +58,7 @@ public final class HttpRoutes {
      * @param backend the name of the storage backend, which is reported to other members
      * @param tracer traces the reads of health checks; empty if tracing is disabled
      */
-    public HttpRoutes(
-            Node node,
+    public HttpRoutes(NodeApi node, Pipeline pipeline,
             MetricRegistry metrics,
             Set<String> corsOrigins,
             Set<String> hostAllowlistFilter,
@@ -65,13 +66,13 @@ public final class HttpRoutes {
             String backend,
             Optional<Tracer> tracer) {
         ProcessMetrics.register(metrics);
-        this.versionEndpoint = new VersionEndpoint(node);
-        this.healthEndpoints = new HealthEndpoints(node, metrics, tracer);
-        this.membersEndpoints = new MembersEndpoints(node);
-        this.leaseEndpoints = new LeaseEndpoints(node);
-        this.peerProbeEndpoints = new PeerStatusEndpoints(node, Clock.systemDefaultZone(), backend);
+        this.versionEndpoint = new VersionEndpoint(node.cluster());
+        this.healthEndpoints = new HealthEndpoints(node.kv(), node.cluster(), node.maintenance(), metrics, tracer);
+        this.membersEndpoints = new MembersEndpoints(node.cluster(), pipeline);
+        this.leaseEndpoints = new LeaseEndpoints(node.leases());
+        this.peerProbeEndpoints = new PeerStatusEndpoints(node.kv(), node.cluster(), node.maintenance(), Clock.systemDefaultZone(), backend);
         this.metricsEndpoint = new MetricsEndpoint(metrics);
-        this.debugVarsEndpoint = new DebugVarsEndpoint(node, commandLine);
+        this.debugVarsEndpoint = new DebugVarsEndpoint(node.maintenance(), commandLine);
         this.hostAllowlistFilter = new HostAllowlistFilter(hostAllowlistFilter);
         this.corsFilter = new CorsFilter(corsOrigins, hostAllowlistFilter);
     }

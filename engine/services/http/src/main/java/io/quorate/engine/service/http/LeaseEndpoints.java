@@ -1,5 +1,6 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.Leases;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -11,7 +12,6 @@ import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
@@ -38,24 +38,24 @@ final class LeaseEndpoints implements HttpService {
     private static final Header BINARY_CONTENT_TYPE =
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "application/octet-stream");
 
-    private final Node node;
+    private final Leases leases;
 
     /** Admits one response that exceeds the request limit. Only a list of keys is that large. */
     private final Semaphore largeResponsePermit = new Semaphore(1);
 
-    LeaseEndpoints(Node node) {
-        this.node = node;
+    LeaseEndpoints(Leases leases) {
+        this.leases = leases;
     }
 
     @Override
     public void routing(HttpRules rules) {
-        rules.any("/leases", postOnlyHandler(node::handleLeaseRenewal, PROTOBUF_CONTENT_TYPE));
+        rules.any("/leases", postOnlyHandler(leases::handleRenewal, PROTOBUF_CONTENT_TYPE));
         rules.any(
                 "/leases/batch",
-                postOnlyHandler(node::handleLeaseRenewalBatch, BINARY_CONTENT_TYPE));
+                postOnlyHandler(leases::handleRenewalBatch, BINARY_CONTENT_TYPE));
         rules.any(
                 "/leases/internal",
-                postOnlyHandler(node::handleLeaseTimeToLive, PROTOBUF_CONTENT_TYPE));
+                postOnlyHandler(leases::handleTimeToLive, PROTOBUF_CONTENT_TYPE));
     }
 
     private Handler postOnlyHandler(

@@ -1,5 +1,10 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.service.pipeline.Access;
+import io.grpc.Attributes;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -10,11 +15,9 @@ import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.membership.MemberJson;
-import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
@@ -33,10 +36,12 @@ final class MembersEndpoints implements HttpService {
     private static final String BEARER_PREFIX = "Bearer ";
     private static final Header ALLOW_POST = HeaderValues.createCached(HeaderNames.ALLOW, "POST");
 
-    private final Node node;
+    private final Cluster cluster;
+    private final Pipeline pipeline;
 
-    MembersEndpoints(Node node) {
-        this.node = node;
+    MembersEndpoints(Cluster cluster, Pipeline pipeline) {
+        this.cluster = cluster;
+        this.pipeline = pipeline;
     }
 
     @Override
@@ -47,10 +52,10 @@ final class MembersEndpoints implements HttpService {
     }
 
     private void listMembers(ServerRequest request, ServerResponse response) {
-        response.header(ClusterIdHeader.of(node));
+        response.header(ClusterIdHeader.of(cluster));
         response.header(
                 ExistingCluster.PROTOCOL_HEADER,
-                Integer.toString(node.state().protocol().version()));
+                Integer.toString(cluster.protocolVersion()));
         sendMembers(request, response);
     }
 
@@ -61,7 +66,7 @@ final class MembersEndpoints implements HttpService {
                     request, response, Status.METHOD_NOT_ALLOWED_405, "Method Not Allowed");
             return;
         }
-        response.header(ClusterIdHeader.of(node));
+        response.header(ClusterIdHeader.of(cluster));
         try {
             requireRoot(request);
         } catch (EtcdException | CompletionException e) {
@@ -74,7 +79,7 @@ final class MembersEndpoints implements HttpService {
         runAndSendMembers(
                 request,
                 response,
-                id -> node.reconfigure(new Command.MemberPromote(id), authToken(request)));
+                id -> cluster.reconfigure(new Command.MemberPromote(id), authToken(request)));
     }
 
     /**
@@ -82,8 +87,8 @@ final class MembersEndpoints implements HttpService {
      * reveals only the learner's progress.
      */
     private void checkPromotion(ServerRequest request, ServerResponse response) {
-        response.header(ClusterIdHeader.of(node));
-        runAndSendMembers(request, response, node::checkPromotion);
+        response.header(ClusterIdHeader.of(cluster));
+        runAndSendMembers(request, response, cluster::checkPromotion);
     }
 
     /** Runs an operation on the member named in the path, and responds with the member list. */
@@ -108,15 +113,8 @@ final class MembersEndpoints implements HttpService {
     }
 
     private void requireRoot(ServerRequest request) {
-        if (!node.state().auth().enabled()) return;
-        node.readBarrier().join();
-        String token = authToken(request);
-        Caller caller =
-                token.isEmpty()
-                        ? Caller.ANONYMOUS
-                        : node.authentication().resolveCaller(token).join();
-        node.state().auth().requireRoot(caller);
-    }
+        pipeline.begin(Attributes.EMPTY, Credentials.ofToken(authToken(request))).require(Access.ROOT_LINEARIZABLE);
+}
 
     /** Returns the token of a request, or an empty string. */
     private static String authToken(ServerRequest request) {
@@ -146,7 +144,7 @@ final class MembersEndpoints implements HttpService {
 
     private void sendMembers(ServerRequest request, ServerResponse response) {
         response.header(PlainResponses.APPLICATION_JSON);
-        byte[] membersJson = MemberJson.writeList(node.state().membership().members());
+        byte[] membersJson = MemberJson.writeList(cluster.membership().members());
         PlainResponses.send(
                 request, response, new String(membersJson, StandardCharsets.UTF_8) + "\n");
     }

@@ -1,5 +1,8 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
@@ -12,7 +15,6 @@ import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.server.filter.PlainResponses;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.state.model.EtcdException;
@@ -43,7 +45,9 @@ final class PeerStatusEndpoints implements HttpService {
             HeaderValues.createCached(HeaderNames.CONTENT_TYPE, "text/plain");
     private static final String ERROR_PREFIX = "etcdserver: ";
 
-    private final Node node;
+    private final Kv kv;
+    private final Cluster cluster;
+    private final Maintenance maintenance;
     private final Clock clock;
     private final String backend;
 
@@ -53,8 +57,10 @@ final class PeerStatusEndpoints implements HttpService {
      * @param clock supplies the time in probe responses, from which peers estimate clock skew
      * @param backend the name of the storage backend
      */
-    PeerStatusEndpoints(Node node, Clock clock, String backend) {
-        this.node = node;
+    PeerStatusEndpoints(Kv kv, Cluster cluster, Maintenance maintenance, Clock clock, String backend) {
+        this.kv = kv;
+        this.cluster = cluster;
+        this.maintenance = maintenance;
         this.clock = clock;
         this.backend = backend;
     }
@@ -81,10 +87,10 @@ final class PeerStatusEndpoints implements HttpService {
     private void handleProgress(ServerRequest request, ServerResponse response) {
         if (rejectIfOtherCluster(request, response)) return;
         JsonWriter json = JsonWriter.plain().beginObject();
-        json.name("term").value(node.term());
-        json.name("committed").value(node.committedIndex());
-        json.name("applied").value(node.appliedIndex());
-        json.name("bytes").value(node.state().storage().sizeOnDisk());
+        json.name("term").value(cluster.term());
+        json.name("committed").value(cluster.committedIndex());
+        json.name("applied").value(cluster.appliedIndex());
+        json.name("bytes").value(maintenance.storage().sizeOnDisk());
         json.name("millis").value(clock.millis());
         json.name("version").value(ServerVersion.release());
         json.name("backend").value(backend);
@@ -93,9 +99,9 @@ final class PeerStatusEndpoints implements HttpService {
     }
 
     private void handleDowngradeEnabled(ServerRequest request, ServerResponse response) {
-        response.header(ClusterIdHeader.of(node));
+        response.header(ClusterIdHeader.of(cluster));
         try {
-            node.readBarrier().join();
+            kv.readBarrier().join();
         } catch (CompletionException e) {
             PlainResponses.sendError(
                     request,
@@ -108,7 +114,7 @@ final class PeerStatusEndpoints implements HttpService {
         PlainResponses.send(
                 request,
                 response,
-                Boolean.toString(node.state().membership().downgrade().enabled()));
+                Boolean.toString(cluster.membership().downgrade().enabled()));
     }
 
     /**
@@ -126,8 +132,8 @@ final class PeerStatusEndpoints implements HttpService {
             return;
         }
         try {
-            KvHash hash = node.hashKv(revision.get());
-            response.header(ClusterIdHeader.of(node));
+            KvHash hash = maintenance.hashKv(revision.get());
+            response.header(ClusterIdHeader.of(cluster));
             response.header(PlainResponses.APPLICATION_JSON);
             PlainResponses.send(request, response, toJson(hash));
         } catch (EtcdException e) {
@@ -145,8 +151,8 @@ final class PeerStatusEndpoints implements HttpService {
     private boolean rejectIfOtherCluster(ServerRequest request, ServerResponse response) {
         String clusterId = request.headers().first(ClusterIdHeader.NAME).orElse("");
         String identity = request.headers().first(IDENTITY_HEADER).orElse("");
-        if ((clusterId.isEmpty() || clusterId.equals(ClusterIdHeader.of(node).get()))
-                && !node.isOtherCluster(identity)) {
+        if ((clusterId.isEmpty() || clusterId.equals(ClusterIdHeader.of(cluster).get()))
+                && !cluster.isOtherCluster(identity)) {
             return false;
         }
         PlainResponses.sendError(
@@ -162,7 +168,7 @@ final class PeerStatusEndpoints implements HttpService {
         if (rejectIfOtherCluster(request, response)) {
             return;
         }
-        V2StoreReader store = node.state().v2Store();
+        V2StoreReader store = kv.v2Store();
         String indexParameter = request.query().first("index").orElse("0");
         Optional<V2StoreHash> hash;
         try {
@@ -182,7 +188,7 @@ final class PeerStatusEndpoints implements HttpService {
             PlainResponses.sendError(request, response, Status.BAD_REQUEST_400, errorMessage);
             return;
         }
-        response.header(ClusterIdHeader.of(node));
+        response.header(ClusterIdHeader.of(cluster));
         response.header(PlainResponses.APPLICATION_JSON);
         PlainResponses.send(request, response, toJson(hash.get()));
     }

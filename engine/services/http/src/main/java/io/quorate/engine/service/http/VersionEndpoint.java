@@ -1,19 +1,19 @@
 package io.quorate.engine.service.http;
 
+import io.quorate.engine.node.Cluster;
 import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
 
 /** Serves {@code GET /version}. */
 final class VersionEndpoint implements HttpService {
-    private final Node node;
+    private final Cluster cluster;
 
-    VersionEndpoint(Node node) {
-        this.node = node;
+    VersionEndpoint(Cluster cluster) {
+        this.cluster = cluster;
     }
 
     @Override
@@ -22,7 +22,7 @@ final class VersionEndpoint implements HttpService {
     }
 
     private void handleVersion(ServerRequest request, ServerResponse response) {
-        String clusterVersion = node.state().membership().clusterVersion().orElse("");
+        String clusterVersion = cluster.membership().clusterVersion().orElse("");
         response.header(PlainResponses.APPLICATION_JSON);
         PlainResponses.send(
                 request,

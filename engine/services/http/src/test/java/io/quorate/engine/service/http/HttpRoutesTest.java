@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.metrics.Counter;
@@ -149,7 +151,7 @@ class HttpRoutesTest {
     }
 
     private void raiseAlarm(long member, int type) {
-        node.propose(new Command.RaiseAlarm(new Alarm(member, type)))
+        node.kv().propose(new Command.RaiseAlarm(new Alarm(member, type)))
                 .orTimeout(30, TimeUnit.SECONDS)
                 .join();
     }
@@ -370,7 +372,7 @@ class HttpRoutesTest {
         assertEquals(
                 "application/json; charset=utf-8",
                 response.headers().firstValue("content-type").orElse(""));
-        String id = Long.toHexString(node.memberId());
+        String id = Long.toHexString(node.cluster().memberId());
         String raftStatusPattern =
                 "\"raft.status\":"
                         + " \\{\"id\":\"%1$s\",\"term\":2,\"vote\":\"%1$s\",\"commit\":\\d+,\"lead\":\"%1$s\",\"raftState\":\"StateLeader\",\"applied\":\\d+,\"progress\":\\{\"%1$s\":\\{\"match\":\\d+,\"next\":\\d+,\"state\":\"StateReplicate\"\\}\\},\"leadtransferee\":\"0\"\\}\n"
@@ -387,11 +389,7 @@ class HttpRoutesTest {
     void unlistedHostIsRejected() throws Exception {
         node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(
-                        node,
-                        metrics,
-                        HttpRoutes.NO_ORIGINS,
-                        Set.of("db.example", "::1"),
+        new HttpRoutes(node.api(), new Pipeline(node.api(), RequestPolicies.NONE), metrics, HttpRoutes.NO_ORIGINS, Set.of("db.example", "::1"),
                         List.of("etcd"),
                         "memory",
                         Optional.empty())
@@ -434,7 +432,7 @@ class HttpRoutesTest {
     void metricsListenerServesOnlyMetricsAndHealth() throws Exception {
         node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(node, metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
+        new HttpRoutes(node.api(), metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
         startWebServer(routing);
         assertEquals(200, get("/metrics").statusCode());
         assertEquals(200, get("/health").statusCode());
@@ -457,7 +455,7 @@ class HttpRoutesTest {
     private void serveClientRoutes(NodeConfig config, Set<String> corsOrigins) {
         node = startNode(config);
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(node, metrics, corsOrigins).addClientRoutes(routing);
+        new HttpRoutes(node.api(), metrics, corsOrigins).addClientRoutes(routing);
         startWebServer(routing);
     }
 
@@ -471,12 +469,12 @@ class HttpRoutesTest {
     @Tag("PE-16")
     void peerListenerServesOnlyPeerEndpoints() throws Exception {
         servePeerRoutes();
-        String clusterId = Long.toHexString(node.clusterId());
-        node.propose(putCommand("k", 0)).join();
+        String clusterId = Long.toHexString(node.cluster().clusterId());
+        node.kv().propose(putCommand("k", 0)).join();
         HttpResponse<String> hashResponse = getWithBody("/members/hashkv", "{\"revision\":2}");
         assertEquals(
                 "{\"header\":{\"revision\":2},\"hash\":%d,\"compact_revision\":-1,\"hash_revision\":2}"
-                        .formatted(Integer.toUnsignedLong(node.hashKv(2).hash())),
+                        .formatted(Integer.toUnsignedLong(node.maintenance().hashKv(2).hash())),
                 hashResponse.body());
         assertEquals("application/json", header(hashResponse, "content-type"));
         assertEquals(clusterId, header(hashResponse, "x-etcd-cluster-id"));
@@ -491,7 +489,7 @@ class HttpRoutesTest {
                 400,
                 "mvcc: required revision is a future revision\n",
                 getWithBody("/members/hashkv", "{\"revision\":3}"));
-        node.propose(new Command.Compact(2, true)).join();
+        node.kv().propose(new Command.Compact(2, true)).join();
         assertStatusAndBody(
                 400,
                 "mvcc: required revision has been compacted\n",
@@ -526,7 +524,7 @@ class HttpRoutesTest {
         assertEquals("text/plain", header(downgradeResponse, "content-type"));
         assertEquals(clusterId, header(downgradeResponse, "x-etcd-cluster-id"));
         assertEquals(405, send("POST", "/downgrade/enabled").statusCode());
-        node.propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))).join();
+        node.kv().propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))).join();
         assertStatusAndBody(200, "true", get("/downgrade/enabled"));
         assertEquals(200, get("/version").statusCode());
         for (String path :
@@ -562,7 +560,7 @@ class HttpRoutesTest {
         assertStatusAndBody(404, "membership: ID not found\n", send("POST", "/members/promote/99"));
         assertStatusAndBody(
                 404, "member x not found in cluster\n", send("POST", "/members/promote/x"));
-        String memberId = Long.toUnsignedString(node.memberId());
+        String memberId = Long.toUnsignedString(node.cluster().memberId());
         assertStatusAndBody(
                 412,
                 "membership: can only promote a learner member\n",
@@ -572,15 +570,15 @@ class HttpRoutesTest {
         assertEquals("POST", header(getResponse, "allow"));
 
         for (String user : List.of("root", "alice")) {
-            node.propose(new AuthCommand.UserAdd(user, "", false)).join();
+            node.kv().propose(new AuthCommand.UserAdd(user, "", false)).join();
         }
-        node.propose(new AuthCommand.UserGrantRole("root", "root")).join();
-        node.propose(new AuthCommand.Enable()).join();
+        node.kv().propose(new AuthCommand.UserGrantRole("root", "root")).join();
+        node.kv().propose(new AuthCommand.Enable()).join();
         String errorBody = "{\"message\":\"Internal Server Error\"}";
         HttpResponse<String> anonymousResponse = send("POST", "/members/promote/99");
         assertStatusAndBody(500, errorBody, anonymousResponse);
         assertEquals(
-                Long.toHexString(node.clusterId()), header(anonymousResponse, "x-etcd-cluster-id"));
+                Long.toHexString(node.cluster().clusterId()), header(anonymousResponse, "x-etcd-cluster-id"));
         assertStatusAndBody(500, errorBody, promoteWithToken("unknown.1"));
         assertStatusAndBody(500, errorBody, promoteWithToken(issueToken("alice")));
         assertStatusAndBody(
@@ -600,15 +598,15 @@ class HttpRoutesTest {
     }
 
     private String issueToken(String user) {
-        AuthCommand.Authenticate command = node.authentication().newLoginCommand(user);
-        return node.authentication()
-                .issueToken(command, (Result.Authenticated) node.propose(command).join());
+        AuthCommand.Authenticate command = node.auth().tokens().newLoginCommand(user);
+        return node.auth().tokens()
+                .issueToken(command, (Result.Authenticated) node.kv().propose(command).join());
     }
 
     private void servePeerRoutes() {
         node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(node, metrics, Set.of()).addPeerRoutes(routing);
+        new HttpRoutes(node.api(), metrics, Set.of()).addPeerRoutes(routing);
         startWebServer(routing);
     }
 
@@ -637,14 +635,14 @@ class HttpRoutesTest {
     @Tag("PE-08")
     void servesForwardedLeaseRenewalsAndTtlQueries() throws Exception {
         servePeerRoutes();
-        node.grantLease(7, 100).join();
+        node.leases().grant(7, 100).join();
         HttpResponse<byte[]> renewResponse = post("/leases", new byte[] {8, 7});
         assertEquals(200, renewResponse.statusCode());
         assertEquals(
                 "application/protobuf",
                 renewResponse.headers().firstValue("content-type").orElseThrow());
         assertArrayEquals(new byte[] {16, 7, 24, 100}, renewResponse.body());
-        node.propose(putCommand("k", 7)).join();
+        node.kv().propose(putCommand("k", 7)).join();
         byte[] ttlResponse = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).body();
         // The remaining TTL varies, so check its range before comparing the rest.
         assertTrue(ttlResponse[7] > 40 && ttlResponse[7] <= 100, Arrays.toString(ttlResponse));
@@ -664,7 +662,7 @@ class HttpRoutesTest {
     @Test
     void leaseBatchReturnsTtlsInRequestOrderAndRejectsBadSizes() throws Exception {
         servePeerRoutes();
-        node.grantLease(-2, 100).join();
+        node.leases().grant(-2, 100).join();
         HexFormat hex = HexFormat.of();
         byte[] ids = hex.parseHex("0000000000000006" + "fffffffffffffffe");
         assertEquals(

@@ -1,12 +1,12 @@
 package io.quorate.engine.service.v2;
 
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.JerseyHandler;
 import io.quorate.api.jersey.ResourceSet;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.node.Node;
-import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.auth.AccountStore;
 import io.quorate.engine.service.v2.auth.AuthResource;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
@@ -15,7 +15,6 @@ import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.cluster.MachinesResource;
 import io.quorate.engine.service.v2.cluster.MembersResource;
 import io.quorate.engine.service.v2.cluster.StatsResource;
-import io.quorate.engine.service.v2.keys.KeyRateLimiter;
 import io.quorate.engine.service.v2.keys.KeyService;
 import io.quorate.engine.service.v2.keys.KeysFastPath;
 import io.quorate.engine.service.v2.keys.KeysResource;
@@ -23,14 +22,10 @@ import io.quorate.engine.service.v2.protocol.AuditFilter;
 import io.quorate.engine.service.v2.protocol.FormParameters;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 
-import java.security.cert.X509Certificate;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
 
 /** Assembles the etcd v2 API: keys, members, statistics, users and roles. */
 public final class V2Api {
@@ -43,62 +38,48 @@ public final class V2Api {
      *
      * @param node must outlive the handler
      * @param bcryptCost the cost factor for new password hashes
-     * @param certificateUser maps a client certificate to a user name, if it identifies one
-     * @param policies audits all requests and rate-limits key requests
+     * @param pipeline audits all requests and rate-limits key requests
      */
-    public static JerseyHandler of(
-            Node node,
-            int bcryptCost,
-            Function<X509Certificate, Optional<String>> certificateUser,
-            RequestPolicies policies) {
-        var member = new LocalMember(node, InstantSource.system());
-        return of(member, bcryptCost, new CertificateUserMapper(certificateUser), policies);
+    public static JerseyHandler of(NodeApi node, Pipeline pipeline, int bcryptCost) {
+        var backend = new V2Backend(node, pipeline, InstantSource.system());
+        return of(backend, bcryptCost, new CertificateUserMapper(pipeline::certificateUser));
     }
 
-    static JerseyHandler of(
-            LocalMember member,
-            int bcryptCost,
-            CertificateUserMapper certificateUsers,
-            RequestPolicies policies) {
-        return new JerseyHandler(
+    static JerseyHandler of(V2Backend backend, int bcryptCost, CertificateUserMapper certificateUsers) {
+return new JerseyHandler(
                 PATH,
-                request -> bodyLimit(request, member),
-                () -> createResources(member, bcryptCost, certificateUsers, policies));
+                request -> bodyLimit(request, backend),
+                () -> createResources(backend, bcryptCost, certificateUsers));
     }
 
-    private static BufferedBody.Limit bodyLimit(HttpRequest request, LocalMember member) {
+    private static BufferedBody.Limit bodyLimit(HttpRequest request, V2Backend backend) {
         return request.path().startsWith(KeyRequest.PREFIX)
-                ? FormParameters.bodyLimit(member.node().maxRequestBytes())
+                ? FormParameters.bodyLimit(backend.maxRequestBytes())
                 : JsonResponses.BODY_LIMIT;
     }
 
     private static ResourceSet createResources(
-            LocalMember member,
+            V2Backend backend,
             int bcryptCost,
-            CertificateUserMapper certificateUsers,
-            RequestPolicies policies) {
-        var responses = new JsonResponses(member);
-        var accounts = new AccountStore(member);
+            CertificateUserMapper certificateUsers) {
+        var responses = new JsonResponses(backend);
+        var accounts = new AccountStore(backend);
         var passwords = new Passwords(bcryptCost);
         var authorizer =
                 new V2Authorizer(
-                        member, accounts, new CredentialCache(passwords), certificateUsers);
+                        backend, accounts, new CredentialCache(passwords), certificateUsers);
         var keyService =
-                new KeyService(member, authorizer, new KeyRateLimiter(policies.limits(), member));
-        var auditFilter = policies.audit().map(trail -> new AuditFilter(trail, member));
-        List<Object> providers = new ArrayList<>();
-        providers.add(new CleanPathFilter());
-        providers.add(new V2ExceptionMapper(member, responses));
-        auditFilter.ifPresent(providers::add);
-        return new ResourceSet(
+                new KeyService(backend, authorizer );
+        var auditFilter = new AuditFilter(backend);
+return new ResourceSet(
                 List.of(
                         KeysResource.class,
                         MembersResource.class,
                         MachinesResource.class,
                         StatsResource.class,
                         AuthResource.class),
-                providers,
-                List.of(member, responses, accounts, authorizer, passwords, keyService),
-                new KeysFastPath(member, keyService, auditFilter));
+                List.of(new CleanPathFilter(), new V2ExceptionMapper(backend, responses), auditFilter),
+                List.of(backend, responses, accounts, authorizer, passwords, keyService),
+                new KeysFastPath(backend, keyService, auditFilter));
     }
 }

@@ -5,7 +5,7 @@ import io.quorate.engine.service.v2.keys.KeyResponse;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
@@ -24,18 +24,18 @@ import java.util.stream.Stream;
 final class V2ExceptionMapper implements ExceptionMapper<Throwable> {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v2");
 
-    private final LocalMember member;
+    private final V2Backend backend;
     private final JsonResponses responses;
 
-    V2ExceptionMapper(LocalMember member, JsonResponses responses) {
-        this.member = member;
+    V2ExceptionMapper(V2Backend backend, JsonResponses responses) {
+        this.backend = backend;
         this.responses = responses;
     }
 
     @Override
     public Response toResponse(Throwable thrown) {
         return switch (thrown) {
-            case KeyException failure -> KeyResponse.of(failure).toJaxRs(member).build();
+            case KeyException failure -> KeyResponse.of(failure).toJaxRs(backend).build();
             case HttpStatusException failure ->
                     responses.error(failure.status, failure.getMessage());
             case EtcdException e when e.error() == EtcdError.OVERLOADED ->

@@ -21,7 +21,7 @@ public final class V2Extension implements HttpExtension {
     }
 
     private static JerseyHandler createHandler(ExtensionHost host) {
-        return V2Api.of(host.node(), host.bcryptCost(), host.certificateUser(), host.policies());
+        return V2Api.of(host.node(), host.pipeline(), host.bcryptCost());
     }
 
     @Override

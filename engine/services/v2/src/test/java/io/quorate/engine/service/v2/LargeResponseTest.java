@@ -31,7 +31,7 @@ class LargeResponseTest {
     void allMemoryIsReleased() {
         try (member) {
             for (MemoryPool pool :
-                    List.of(member.node.memory().responses(), member.node.memory().connections())) {
+                    List.of(member.node.api().memory().responses(), member.node.api().memory().connections())) {
                 assertEquals(0, pool.usedBytes(), pool.name());
             }
         }
@@ -104,7 +104,7 @@ class LargeResponseTest {
 
     @Test
     void watchIsRejectedWhileTheConnectionsPoolIsFull() {
-        MemoryPool pool = member.node.memory().connections();
+        MemoryPool pool = member.node.api().memory().connections();
         pool.forceAcquire(pool.capacityBytes());
 
         RecordedResponse response = member.send("GET /v2/keys/a?wait=true");

@@ -43,7 +43,7 @@ class RequestEdgeCasesTest {
     void oversizedValueAndFormAreRejected() {
         assertEquals(201, putValueOfSize(1 << 20).head.status());
         // The first size is rejected when it is proposed, and the second before it is parsed.
-        for (int size : new int[] {member.node.maxRequestBytes(), 3 << 20}) {
+        for (int size : new int[] {member.node.kv().maxRequestBytes(), 3 << 20}) {
             TestMember.RecordedResponse response = putValueOfSize(size);
             assertEquals(413, response.head.status());
             assertTrue(response.body().contains("etcdserver: request is too large"));
@@ -84,7 +84,7 @@ class RequestEdgeCasesTest {
 
     @Test
     void invalidPeerUrlsAreRejectedWithTheReason() {
-        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
+        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.cluster().memberId());
         for (String methodAndPath : new String[] {"POST /v2/members", updateSelfRequest}) {
             assertRejected(methodAndPath + " {\"peerURLs\":[]}", "no valid URLs given");
             assertRejected(methodAndPath + " {}", "no valid URLs given");
@@ -97,7 +97,7 @@ class RequestEdgeCasesTest {
 
     @Test
     void peerUrlsAreTrimmedAndSorted() {
-        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.memberId());
+        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.cluster().memberId());
 
         var response =
                 member.send(updateSelfRequest + " {\"peerURLs\":[\"http://b:1 \",\"http://a:1\"]}");

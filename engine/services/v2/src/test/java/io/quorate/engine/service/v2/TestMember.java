@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v2;
 
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.Attributes;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
@@ -16,7 +17,7 @@ import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -63,10 +64,9 @@ public final class TestMember implements AutoCloseable {
         var noCertificateUsers = new CertificateUserMapper(certificate -> Optional.empty());
         this.api =
                 V2Api.of(
-                        new LocalMember(node, clock),
+                        new V2Backend(node.api(), new Pipeline(node.api(), policies), clock),
                         Passwords.MIN_COST,
-                        noCertificateUsers,
-                        policies);
+                        noCertificateUsers);
     }
 
     /**

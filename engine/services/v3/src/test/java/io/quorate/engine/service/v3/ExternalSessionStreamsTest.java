@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -17,8 +19,6 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.engine.auth.AuthenticationPlugins;
-import io.quorate.engine.service.v3.config.ServiceSettings;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
@@ -49,7 +49,7 @@ class ExternalSessionStreamsTest {
 
     @BeforeAll
     static void start() {
-        server = new TestServer(ServiceSettings.DEFAULT);
+        server = new TestServer(Configuration.DEFAULT);
         Authenticator authenticator = ExternalSessionStreamsTest::authenticate;
         plugins =
                 new AuthenticationPlugins(
@@ -60,12 +60,12 @@ class ExternalSessionStreamsTest {
                         // Accepts short-lived credentials however long their verification takes.
                         InstantSource.fixed(Instant.now()),
                         System::nanoTime);
-        server.node.authentication().delegateTo(plugins);
-        server.node.propose(new Command.ClusterVersion("3.7.0", OptionalInt.of(3))).join();
+        server.node.auth().tokens().delegateTo(plugins);
+        server.node.kv().propose(new Command.ClusterVersion("3.7.0", OptionalInt.of(3))).join();
         AuthGrpc.newBlockingStub(server.channel)
                 .userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build());
-        server.node.propose(new AuthCommand.UserGrantRole("root", "root")).join();
-        server.node.propose(new AuthCommand.Enable()).join();
+        server.node.kv().propose(new AuthCommand.UserGrantRole("root", "root")).join();
+        server.node.kv().propose(new AuthCommand.Enable()).join();
     }
 
     @AfterAll
@@ -127,7 +127,7 @@ class ExternalSessionStreamsTest {
 
     private static void assertSessionEnded(Status status) {
         assertEquals(Status.Code.UNAVAILABLE, status.getCode(), status::toString);
-        assertEquals(AuthInterceptor.SESSION_ENDED.getDescription(), status.getDescription());
+        assertEquals(GrpcStatuses.SESSION_ENDED.getDescription(), status.getDescription());
     }
 
     private static boolean isSessionBound(WatchResponse response) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.Message;
 
 import io.grpc.Attributes;
@@ -36,7 +37,6 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -102,11 +102,11 @@ final class GatewayAuthorizationTest {
                     ElectionGrpc.getServiceDescriptor());
 
     private final TestServer server =
-            new TestServer(ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+            new TestServer(Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
     private final GrpcGateway gateway =
             new GrpcGateway(
                     server.services,
-                    ServiceSettings.DEFAULT.get(MAX_REQUEST_BYTES),
+                    Configuration.DEFAULT.get(MAX_REQUEST_BYTES),
                     MemoryPool.unlimited("requests"),
                     request -> false);
 

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.spi.audit.AuditListener;
 import org.junit.jupiter.api.AfterEach;
 import io.quorate.spi.audit.AuditRecord;
@@ -37,7 +38,6 @@ import java.util.Queue;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import java.nio.charset.StandardCharsets;
 import io.grpc.Status;
 import org.junit.jupiter.api.Test;
@@ -66,7 +66,7 @@ final class RpcPolicyTest {
                     List.of(RequestLimit.parse("user:limited bytes=1")), new MetricRegistry());
     private final TestServer server =
             new TestServer(
-                    ServiceSettings.DEFAULT.with(BCRYPT_COST, 4),
+                    Configuration.DEFAULT.with(BCRYPT_COST, 4),
                     new RequestPolicies(Optional.of(trail), Optional.of(limiter)));
     private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
 

@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3;
 
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -18,7 +20,6 @@ import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,6 +43,7 @@ public final class TestServer implements AutoCloseable {
     public final MetricRegistry metrics = new MetricRegistry();
     public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     public final Node node;
+ public final Pipeline pipeline;
     public final List<ServerServiceDefinition> services;
     public final ManagedChannel channel;
     public final KVGrpc.KVBlockingStub kv;
@@ -53,15 +55,15 @@ public final class TestServer implements AutoCloseable {
     private final AtomicLong skippedNanos = new AtomicLong();
     private final Server server;
 
-    public TestServer(ServiceSettings settings) {
+    public TestServer(Configuration settings) {
         this(settings, RequestPolicies.NONE);
     }
 
-    public TestServer(ServiceSettings settings, RequestPolicies policies) {
+    public TestServer(Configuration settings, RequestPolicies policies) {
         this(settings, policies, Optional.empty());
     }
 
-    public TestServer(ServiceSettings settings, RequestPolicies policies, Optional<Tracer> tracer) {
+    public TestServer(Configuration settings, RequestPolicies policies, Optional<Tracer> tracer) {
         MemoryStorageProvider storage = new MemoryStorageProvider();
         NodeRuntime system = NodeRuntime.system();
         node =
@@ -80,7 +82,8 @@ public final class TestServer implements AutoCloseable {
                                 system.random(),
                                 system.workers()));
         node.ready().orTimeout(60, TimeUnit.SECONDS).join();
-        services = V3Services.create(node, settings, policies, tracer, metrics);
+        pipeline = new Pipeline(node.api(), policies);
+ services = V3Services.create(node.api(), pipeline, settings, tracer, metrics);
         server = startGrpcServer(services, executor);
         channel = newChannel(server.getPort());
         kv = KVGrpc.newBlockingStub(channel);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
@@ -39,7 +40,6 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.node.config.ServerVersion;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -52,7 +52,7 @@ import java.util.Set;
 
 /** Tests service registration, health, status, hashes, the member list and call metrics. */
 class V3ServicesTest {
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
 
     @AfterEach
     void stop() {
@@ -85,7 +85,7 @@ class V3ServicesTest {
     }
 
     private List<ServerServiceDefinition> createServices() {
-        return V3Services.create(server.node, ServiceSettings.DEFAULT, server.metrics);
+        return V3Services.create(server.node.api(), Configuration.DEFAULT, server.metrics);
     }
 
     @Test
@@ -146,19 +146,19 @@ class V3ServicesTest {
         StatusResponse status = server.maintenance.status(StatusRequest.getDefaultInstance());
 
         assertEquals(2, status.getHeader().getRevision());
-        assertEquals(server.node.memberId(), status.getHeader().getMemberId());
+        assertEquals(server.node.cluster().memberId(), status.getHeader().getMemberId());
         assertEquals(ServerVersion.ETCD, status.getVersion());
         assertEquals(ServerVersion.CLUSTER, status.getStorageVersion());
-        assertEquals(server.node.memberId(), status.getLeader());
-        assertEquals(server.node.term(), status.getRaftTerm());
-        assertEquals(server.node.committedIndex(), status.getRaftIndex());
+        assertEquals(server.node.cluster().memberId(), status.getLeader());
+        assertEquals(server.node.cluster().term(), status.getRaftTerm());
+        assertEquals(server.node.cluster().committedIndex(), status.getRaftIndex());
         assertEquals(status.getRaftIndex(), status.getRaftAppliedIndex());
         assertNotEquals(0, status.getRaftIndex());
         assertEquals(2L << 30, status.getDbSizeQuota());
         assertTrue(status.hasDowngradeInfo());
         assertEquals(DowngradeInfo.getDefaultInstance(), status.getDowngradeInfo());
-        assertEquals(server.node.status().dbSize(), status.getDbSize());
-        assertEquals(server.node.status().dbSizeInUse(), status.getDbSizeInUse());
+        assertEquals(server.node.maintenance().status().dbSize(), status.getDbSize());
+        assertEquals(server.node.maintenance().status().dbSizeInUse(), status.getDbSizeInUse());
         assertTrue(status.getDbSizeInUse() > 0);
         assertFalse(status.getIsLearner());
         assertEquals(0, status.getErrorsCount());
@@ -214,16 +214,16 @@ class V3ServicesTest {
         assertEquals(
                 List.of(
                         Member.newBuilder()
-                                .setID(server.node.memberId())
+                                .setID(server.node.cluster().memberId())
                                 .setName("default")
                                 .addPeerURLs(TestServer.PEER_URL)
                                 .addClientURLs(TestServer.CLIENT_URL)
                                 .build()),
                 serializableResponse.getMembersList());
         assertEquals(serializableResponse, linearizableResponse);
-        assertEquals(server.node.clusterId(), serializableResponse.getHeader().getClusterId());
-        assertEquals(server.node.memberId(), serializableResponse.getHeader().getMemberId());
-        assertEquals(server.node.term(), serializableResponse.getHeader().getRaftTerm());
+        assertEquals(server.node.cluster().clusterId(), serializableResponse.getHeader().getClusterId());
+        assertEquals(server.node.cluster().memberId(), serializableResponse.getHeader().getMemberId());
+        assertEquals(server.node.cluster().term(), serializableResponse.getHeader().getRaftTerm());
         assertEquals(0, serializableResponse.getHeader().getRevision());
     }
 

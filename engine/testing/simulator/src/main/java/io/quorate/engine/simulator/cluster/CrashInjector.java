@@ -130,7 +130,7 @@ public final class CrashInjector {
     }
 
     void onSnapshotReceive(NodeIncarnation sender, NodeIncarnation receiver, long index) {
-        if (receiver.activeSnapshotInstalls > 0 || index <= receiver.node().committedIndex()) {
+        if (receiver.activeSnapshotInstalls > 0 || index <= receiver.node().cluster().committedIndex()) {
             return;
         }
         markReached(sender, Operation.SNAPSHOT, Role.LEADER, Step.RECEIVED);
@@ -194,7 +194,7 @@ public final class CrashInjector {
             }
             memberProgress.startStep = step;
         }
-        long applied = incarnation.node().appliedIndex();
+        long applied = incarnation.node().cluster().appliedIndex();
         if (operation == Operation.JOIN
                 && !memberProgress.isInOwnMemberList
                 && applied != memberProgress.lastSeenAppliedIndex) {
@@ -230,9 +230,9 @@ public final class CrashInjector {
             if (step == change.step) return;
             change.step = step;
             Role role =
-                    change.subjectId == node.memberId()
+                    change.subjectId == node.cluster().memberId()
                             ? Role.SUBJECT
-                            : node.leader() == node.memberId() ? Role.LEADER : Role.OTHER;
+                            : node.cluster().leader() == node.cluster().memberId() ? Role.LEADER : Role.OTHER;
             markReached(incarnation, change.operation, role, step);
         });
         memberProgress.changes.values().removeIf(change -> change.step == Step.FLUSHED);
@@ -240,8 +240,8 @@ public final class CrashInjector {
 
     private static Step currentChangeStep(NodeIncarnation incarnation, long index, long term) {
         if (index <= incarnation.store().durableApplied().index()) return Step.FLUSHED;
-        if (index <= incarnation.node().appliedIndex()) return Step.APPLIED;
-        if (index <= incarnation.node().committedIndex()) return Step.COMMITTED;
+        if (index <= incarnation.node().cluster().appliedIndex()) return Step.APPLIED;
+        if (index <= incarnation.node().cluster().committedIndex()) return Step.COMMITTED;
         return incarnation.machine().disk().durableLog().contains(index, term)
                 ? Step.DURABLE
                 : Step.APPENDED;
@@ -266,7 +266,7 @@ public final class CrashInjector {
         if (incarnation.log().baseIndex() == index) return Step.LOG_RESET;
         if (incarnation.activeSnapshotInstalls == 0) return null;
         if (incarnation.store().applied().index() == index) return Step.STATE_REPLACED;
-        if (incarnation.node().committedIndex() < index) return Step.RECEIVED;
+        if (incarnation.node().cluster().committedIndex() < index) return Step.RECEIVED;
         return incarnation.machine().disk().isSynced() ? Step.TERM_STORED : null;
     }
 }

@@ -121,12 +121,12 @@ final class InvariantChecker {
 
     /** Checks that a read sees everything that was committed when it began (dissertation §6.4). */
     void checkRead(NodeIncarnation incarnation, long committedBefore) {
-        if (incarnation.node().appliedIndex() < committedBefore) {
+        if (incarnation.node().cluster().appliedIndex() < committedBefore) {
             throw new InvariantViolationError(
                     "stale read: %s has applied only %d, but %d was committed before the read began"
                             .formatted(
                                     incarnation,
-                                    incarnation.node().appliedIndex(),
+                                    incarnation.node().cluster().appliedIndex(),
                                     committedBefore));
         }
     }
@@ -162,12 +162,12 @@ final class InvariantChecker {
         Long previousChangeIndex = incarnation.membershipChangeIndexes.floor(entry.index());
         if (appendedAsLeader
                 && previousChangeIndex != null
-                && previousChangeIndex > node.appliedIndex()) {
+                && previousChangeIndex > node.cluster().appliedIndex()) {
             throw new InvariantViolationError(
                     "concurrent membership changes: %s, which has applied %d, appends one at %d after one at %d"
                             .formatted(
                                     incarnation,
-                                    node.appliedIndex(),
+                                    node.cluster().appliedIndex(),
                                     entry.index(),
                                     previousChangeIndex));
         }
@@ -177,8 +177,8 @@ final class InvariantChecker {
     /** Checks a member after an iteration of one of its loops. */
     void checkAfterIteration(NodeIncarnation incarnation) {
         Node node = incarnation.node();
-        long term = node.term();
-        long commit = node.committedIndex();
+        long term = node.cluster().term();
+        long commit = node.cluster().committedIndex();
         if (term < incarnation.lastTerm || commit < incarnation.lastCommitIndex) {
             throw new InvariantViolationError(
                     "%s regressed: term %d to %d, commit %d to %d"
@@ -190,26 +190,26 @@ final class InvariantChecker {
                                     commit));
         }
         incarnation.lastTerm = term;
-        if (node.leader() == node.memberId() && incarnation.lastLeaderTerm != term) {
+        if (node.cluster().leader() == node.cluster().memberId() && incarnation.lastLeaderTerm != term) {
             incarnation.lastLeaderTerm = term;
             checkNewLeader(incarnation, term);
         }
         if (commit > incarnation.lastCommitIndex && incarnation.currentLeaderTerm == term) {
             checkCommitsOwnTerm(incarnation, term, commit);
         }
-        incarnation.currentLeaderTerm = node.leader() == node.memberId() ? term : 0;
+        incarnation.currentLeaderTerm = node.cluster().leader() == node.cluster().memberId() ? term : 0;
         incarnation.lastCommitIndex = commit;
         // Bootstrap entries count as committed before they are written. A follower's log may also
         // still hold stale entries, because a truncating write waits until earlier writes are
         // durable.
         boolean logMayLag = incarnation.log().wasRolledBack() || incarnation.currentLeaderTerm == 0;
-        long checkableIndex = logMayLag ? node.appliedIndex() : commit;
+        long checkableIndex = logMayLag ? node.cluster().appliedIndex() : commit;
         long checkLimit = Math.min(checkableIndex, incarnation.log().lastIndex());
         if (checkLimit > incarnation.checkedIndex && incarnation.activeSnapshotInstalls == 0) {
             checkCommitted(incarnation, incarnation.checkedIndex, checkLimit);
             incarnation.checkedIndex = checkLimit;
         }
-        long applied = node.appliedIndex();
+        long applied = node.cluster().appliedIndex();
         if (applied != incarnation.lastAppliedIndex) {
             checkApplied(incarnation, applied);
             incarnation.lastAppliedIndex = applied;

@@ -137,12 +137,12 @@ final class LeaseWorkload {
     private void grant(NodeIncarnation member, int extraSeconds, Consumer<TrackedLease> next) {
         long requestTime = now();
         long clockJumps = cluster.totalClockJumpNanos();
-        long ttlSeconds = member.node().minLeaseTtl() + extraSeconds;
+        long ttlSeconds = member.node().leases().minTtl() + extraSeconds;
         var lease = new TrackedLease(++lastLeaseId, ttlSeconds, clockJumps);
         leasesByKey.put(KEY_PREFIX + lease.id, lease);
         onSuccess(
                 member,
-                member.node().grantLease(lease.id, ttlSeconds),
+                member.node().leases().grant(lease.id, ttlSeconds),
                 _ -> {
                     recordRenewal(lease, requestTime, clockJumps);
                     next.accept(lease);
@@ -154,7 +154,7 @@ final class LeaseWorkload {
         if (member == null) return;
         byte[] key = RegisterWorkload.bytes(KEY_PREFIX + lease.id);
         var put = new Command.Put(key, key, lease.id);
-        onSuccess(member, member.node().propose(put), _ -> scheduleRenewOrRevoke(lease));
+        onSuccess(member, member.node().kv().propose(put), _ -> scheduleRenewOrRevoke(lease));
     }
 
     private void scheduleRenewOrRevoke(TrackedLease lease) {
@@ -171,7 +171,7 @@ final class LeaseWorkload {
         int roll = random.nextInt(10);
         if (roll < 3) {
             lease.revocationRequested = true;
-            var revocation = member.node().propose(new Command.LeaseRevoke(lease.id));
+            var revocation = member.node().kv().propose(new Command.LeaseRevoke(lease.id));
             onSuccess(member, revocation, _ -> onEnded(lease));
         } else if (roll < 8) {
             // A member that regards itself as the leader may have been deposed.
@@ -192,7 +192,7 @@ final class LeaseWorkload {
         byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(lease.id).array();
         onSuccess(
                 member,
-                member.node().handleLeaseRenewalBatch(request),
+                member.node().leases().handleRenewalBatch(request),
                 response -> {
                     lease.lastActivityTime = now();
                     long ttlSeconds = ByteBuffer.wrap(response).getLong();
@@ -244,7 +244,7 @@ final class LeaseWorkload {
             renew(member, lease, () -> {});
             onSuccess(
                     member,
-                    member.node().handleLeaseTimeToLive(timeToLiveRequest(lease.id)),
+                    member.node().leases().handleTimeToLive(timeToLiveRequest(lease.id)),
                     _ -> reportRevival(lease, member, "reported as alive"));
         }
     }
@@ -286,7 +286,7 @@ final class LeaseWorkload {
         AuthState auth = node.state().auth();
         var epoch =
                 new Epoch(
-                        node.term(),
+                        node.cluster().term(),
                         cluster.totalClockJumpNanos(),
                         auth.revision(),
                         auth.enabled());
@@ -298,7 +298,7 @@ final class LeaseWorkload {
         }
         probeEpoch = epoch;
         probeApplied =
-                node.propose(new Command.LeaseRevoke(-1), auth.root())
+                node.kv().propose(new Command.LeaseRevoke(-1), auth.root())
                         .handle((_, thrown) -> errorOf(thrown) == EtcdError.LEASE_NOT_FOUND);
         member.scheduleReadyLoops();
         if (heldLease != null) renew(member, heldLease, () -> {});
@@ -336,7 +336,7 @@ final class LeaseWorkload {
     }
 
     private static boolean isLeader(NodeIncarnation member) {
-        return member.node().leader() == member.node().memberId();
+        return member.node().cluster().leader() == member.node().cluster().memberId();
     }
 
     private <T> void onSuccess(

@@ -60,9 +60,9 @@ final class LivenessChecker {
         fault.inject(victim, 10 * BOUND_NANOS);
         String situation = "despite a healthy quorum and only %s on %s".formatted(fault, victim);
         Node node = healthy.incarnation().node();
-        long ttlSeconds = node.minLeaseTtl();
+        long ttlSeconds = node.leases().minTtl();
         CompletableFuture<?> grant =
-                node.grantLease(LEASE_ID, ttlSeconds, node.state().auth().root());
+                node.leases().grant(LEASE_ID, ttlSeconds, node.state().auth().root());
         healthy.incarnation().scheduleReadyLoops();
         require(
                 BOUND_NANOS,

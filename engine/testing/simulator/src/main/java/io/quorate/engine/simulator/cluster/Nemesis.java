@@ -169,7 +169,7 @@ public final class Nemesis {
                 cluster.scheduler().schedule(randomDurationNanos(), new DisarmAlarms(cluster));
             }
             case SLOW_LOOPS -> victim.incarnation().slowDown(randomDurationNanos());
-            case TRANSFER -> leader.incarnation().node().moveLeader(victim.id());
+            case TRANSFER -> leader.incarnation().node().cluster().moveLeader(victim.id());
             case ADD_MEMBER -> addMember(victim, false);
             case ADD_LEARNER -> addMember(victim, true);
             case PROMOTE -> promoteLearner(leader);
@@ -342,7 +342,7 @@ public final class Nemesis {
         List<String> urls = List.of(Machine.peerUrl(name));
         long id = MemberIds.joiningMemberId(urls, joinerCount);
         Node node = machine.incarnation().node();
-        node.reconfigure(new Command.MemberAdd(new Member(id, "", urls, List.of(), learner)));
+        node.cluster().reconfigure(new Command.MemberAdd(new Member(id, "", urls, List.of(), learner)));
         cluster.scheduler().schedule(randomDurationNanos(), new Join(cluster, name, id));
     }
 
@@ -365,9 +365,9 @@ public final class Nemesis {
         List<Member> learners =
                 node.state().membership().members().stream().filter(Member::learner).toList();
         // A follower would forward the request to the leader over HTTP, which is not simulated.
-        if (!learners.isEmpty() && node.leader() == node.memberId()) {
+        if (!learners.isEmpty() && node.cluster().leader() == node.cluster().memberId()) {
             long learnerId = learners.get(random.nextInt(learners.size())).id();
-            node.reconfigure(new Command.MemberPromote(learnerId));
+            node.cluster().reconfigure(new Command.MemberPromote(learnerId));
         }
     }
 
@@ -376,7 +376,7 @@ public final class Nemesis {
         List<Member> members = node.state().membership().members();
         if (members.size() > 1) {
             long memberId = members.get(random.nextInt(members.size())).id();
-            node.reconfigure(new Command.MemberRemove(memberId));
+            node.cluster().reconfigure(new Command.MemberRemove(memberId));
         }
     }
 
@@ -428,7 +428,7 @@ public final class Nemesis {
         if (stopped || random.nextBoolean()) {
             machine.remountVolume();
         } else if (leader != null && random.nextBoolean()) {
-            leader.incarnation().node().reconfigure(new Command.MemberRemove(machine.id()));
+            leader.incarnation().node().cluster().reconfigure(new Command.MemberRemove(machine.id()));
             leader.incarnation().scheduleReadyLoops();
         }
     }
@@ -442,7 +442,7 @@ public final class Nemesis {
         Node node = machine.incarnation().node();
         long revision = node.state().revision() - random.nextInt(20);
         if (revision > 0) {
-            node.propose(new Command.Compact(revision, false));
+            node.kv().propose(new Command.Compact(revision, false));
         }
     }
 }

@@ -83,7 +83,7 @@ final class NodeIncarnation implements NodeListener, Workers {
                         this,
                         new NodeRuntime(
                                 this::nanoTime, this::wallClock, this::startTicker, random, this));
-        this.lastTerm = node.term();
+        this.lastTerm = node.cluster().term();
         checkRecoveredState();
         cluster.watchWorkload().open(this);
         scheduleReadyLoops();
@@ -99,7 +99,7 @@ final class NodeIncarnation implements NodeListener, Workers {
         LogImage image = log.image();
         long uncommittedConfChanges =
                 image.entries.stream()
-                        .filter(entry -> entry.index() > node.committedIndex())
+                        .filter(entry -> entry.index() > node.cluster().committedIndex())
                         .filter(entry -> entry.type() != EntryType.NORMAL.ordinal())
                         .count();
         if (uncommittedConfChanges > 1) {

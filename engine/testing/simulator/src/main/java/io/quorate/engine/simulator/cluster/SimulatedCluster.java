@@ -187,11 +187,11 @@ public final class SimulatedCluster {
     @Nullable Machine leader() {
         Machine newestLeader = null;
         for (Machine machine : machines) {
-            if (machine.isUp() && machine.incarnation().node().leader() == machine.id()) {
+            if (machine.isUp() && machine.incarnation().node().cluster().leader() == machine.id()) {
                 boolean newer =
                         newestLeader == null
-                                || machine.incarnation().node().term()
-                                        > newestLeader.incarnation().node().term();
+                                || machine.incarnation().node().cluster().term()
+                                        > newestLeader.incarnation().node().cluster().term();
                 newestLeader = newer ? machine : newestLeader;
             }
         }
@@ -210,7 +210,7 @@ public final class SimulatedCluster {
             Node node = machine.incarnation().node();
             List<Member> members = node.state().membership().members();
             if (members.stream().anyMatch(member -> member.id() == id)) {
-                ExistingCluster existingCluster = new ExistingCluster(node.clusterId(), members);
+                ExistingCluster existingCluster = new ExistingCluster(node.cluster().clusterId(), members);
                 Machine newMachine = new Machine(this, name, id, Optional.of(existingCluster));
                 machines.add(newMachine);
                 newMachine.start();
@@ -348,9 +348,9 @@ public final class SimulatedCluster {
             return false;
         }
         NodeIncarnation incarnation = leader.incarnation();
-        List<Alarm> alarms = incarnation.node().alarms();
+        List<Alarm> alarms = incarnation.node().maintenance().alarms();
         for (Alarm alarm : alarms) {
-            incarnation.node().propose(new Command.ClearAlarm(alarm));
+            incarnation.node().kv().propose(new Command.ClearAlarm(alarm));
             incarnation.scheduleReadyLoops();
         }
         return alarms.isEmpty();
@@ -364,7 +364,7 @@ public final class SimulatedCluster {
         registerWorkload.stop();
         NodeIncarnation incarnation = leader.incarnation();
         Node node = incarnation.node();
-        node.propose(
+        node.kv().propose(
                         RegisterWorkload.putCommand(RegisterWorkload.bytes("the-end"), "reached"),
                         node.state().auth().root())
                 .whenComplete((result, thrown) -> finalWriteDone |= thrown == null);
@@ -426,7 +426,7 @@ public final class SimulatedCluster {
                 return false;
             }
             Node other = machine.incarnation().node();
-            if (other.appliedIndex() < node.committedIndex()
+            if (other.cluster().appliedIndex() < node.cluster().committedIndex()
                     || other.state().protocol().version() != protocolVersion
                     || other.state().kv().isCompactionPending()
                     || !other.state().leases().all().isEmpty()
@@ -436,7 +436,7 @@ public final class SimulatedCluster {
             }
         }
         for (Member member : node.state().membership().members()) {
-            KvHash other = requireNonNull(findMachine(member.id())).incarnation().node().hashKv(0);
+            KvHash other = requireNonNull(findMachine(member.id())).incarnation().node().maintenance().hashKv(0);
             if (hash != null && !hash.equals(other)) {
                 throw new InvariantViolationError(
                         "members differ at the end: " + hash + ", " + other);
@@ -468,10 +468,10 @@ public final class SimulatedCluster {
                         " %x: term %d, leader %x, commit %d, applied %d, log to %d, members %s"
                                 .formatted(
                                         machine.id(),
-                                        node.term(),
-                                        node.leader(),
-                                        node.committedIndex(),
-                                        node.appliedIndex(),
+                                        node.cluster().term(),
+                                        node.cluster().leader(),
+                                        node.cluster().committedIndex(),
+                                        node.cluster().appliedIndex(),
                                         machine.incarnation().log().lastIndex(),
                                         node.state().membership().members().stream()
                                                 .map(m ->

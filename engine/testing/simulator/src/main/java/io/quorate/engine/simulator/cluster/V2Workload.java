@@ -73,7 +73,7 @@ final class V2Workload {
         @Override
         public void run() {
             Node node = incarnation.node();
-            node.propose(new Command.V2Write(command), node.state().auth().root());
+            node.kv().propose(new Command.V2Write(command), node.state().auth().root());
         }
 
         @Override

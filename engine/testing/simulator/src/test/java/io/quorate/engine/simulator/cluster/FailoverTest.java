@@ -59,14 +59,14 @@ class FailoverTest {
     void requestsInFlightSucceedOnceAndSoonAfterTheLeaderExits(int members) {
         for (seed = 1; seed <= SEEDS; seed++) {
             start(members);
-            long term = node(leader).term();
+            long term = node(leader).cluster().term();
             long revision = node(leader).state().revision();
             List<CompletableFuture<?>> requests = new ArrayList<>();
             // The crash finds the requests at all stages, and the followers with different logs.
             for (int round = 0; round < 10; round++) {
                 for (Machine follower : followers) {
                     requests.add(put(follower));
-                    requests.add(node(follower).readBarrier());
+                    requests.add(node(follower).kv().readBarrier());
                 }
                 run(1);
             }
@@ -78,7 +78,7 @@ class FailoverTest {
             run(3_000);
             for (Machine follower : followers) {
                 // Four survivors can split the vote, and then repeat it once.
-                assertTrue(node(follower).term() <= term + (members == 3 ? 1 : 2), "seed " + seed);
+                assertTrue(node(follower).cluster().term() <= term + (members == 3 ? 1 : 2), "seed " + seed);
                 assertEquals(
                         revision + 11L * followers.size(),
                         node(follower).state().revision(),
@@ -121,7 +121,7 @@ class FailoverTest {
     private long countElections(LinkFault fault, boolean reports) {
         start(seed % 2 == 0 ? 3 : 5);
         Random timing = new Random(seed);
-        long firstTerm = node(leader).term();
+        long firstTerm = node(leader).cluster().term();
         for (int flap = 0; flap < 10; flap++) {
             inject(fault, reports, timing.nextBoolean());
             run(10 + timing.nextInt(timing.nextBoolean() ? 300 : 2_500));
@@ -129,7 +129,7 @@ class FailoverTest {
             run(10 + timing.nextInt(500));
             awaitLeader();
         }
-        return node(leader).term() - firstTerm;
+        return node(leader).cluster().term() - firstTerm;
     }
 
     private void inject(LinkFault fault, boolean reports, boolean towardsLeader) {
@@ -168,10 +168,10 @@ class FailoverTest {
                 run(300);
                 cluster.network().heal();
                 run(300);
-                if (flap == 0) newTerm = node(leader).term();
+                if (flap == 0) newTerm = node(leader).cluster().term();
             }
             assertNotEquals(leader, cluster.leader(), "seed " + seed);
-            assertEquals(newTerm, node(leader).term(), "seed " + seed);
+            assertEquals(newTerm, node(leader).cluster().term(), "seed " + seed);
         }
     }
 
@@ -180,14 +180,14 @@ class FailoverTest {
     void renewalsByALeaderBehindAFirewallAreHonored(int members) {
         for (seed = 1; seed <= SEEDS; seed++) {
             start(members);
-            long ttlSeconds = node(leader).minLeaseTtl();
-            CompletableFuture<?> grant = node(leader).grantLease(7, ttlSeconds);
+            long ttlSeconds = node(leader).leases().minTtl();
+            CompletableFuture<?> grant = node(leader).leases().grant(7, ttlSeconds);
             leader.incarnation().scheduleReadyLoops();
             await(1_000, grant::isDone);
             // Varies the time of the fault relative to the leader's quorum checks.
             run(new Random(seed).nextInt(1_000));
             long lastRenewal = 0;
-            for (int round = 0; node(leader).leader() == leader.id(); round++) {
+            for (int round = 0; node(leader).cluster().leader() == leader.id(); round++) {
                 if (round == 5) rejectLeader();
                 long requestTime = cluster.scheduler().now();
                 if (renewsWithin50Millis()) lastRenewal = requestTime;
@@ -206,13 +206,13 @@ class FailoverTest {
     void leaderWithoutAQuorumStopsAcknowledgingRenewals() {
         seed = 1;
         start(3);
-        CompletableFuture<?> grant = node(leader).grantLease(7, 60);
+        CompletableFuture<?> grant = node(leader).leases().grant(7, 60);
         leader.incarnation().scheduleReadyLoops();
         await(1_000, grant::isDone);
         assertTrue(renewsWithin50Millis());
         rejectLeader();
         run(200);
-        assertEquals(leader.id(), node(leader).leader());
+        assertEquals(leader.id(), node(leader).cluster().leader());
         assertFalse(renewsWithin50Millis());
     }
 
@@ -222,17 +222,17 @@ class FailoverTest {
     void deposedLeaderDoesNotRenewALeaseThatItsSuccessorRevoked(int members) {
         for (seed = 1; seed <= SEEDS; seed++) {
             start(members);
-            CompletableFuture<?> grant = node(leader).grantLease(7, 60);
+            CompletableFuture<?> grant = node(leader).leases().grant(7, 60);
             leader.incarnation().scheduleReadyLoops();
             await(1_000, grant::isDone);
             assertTrue(renewsWithin50Millis(), "seed " + seed);
             rejectLeader();
             Machine follower = followers.get((int) (seed % followers.size()));
-            CompletableFuture<?> revocation = node(follower).propose(new Command.LeaseRevoke(7));
+            CompletableFuture<?> revocation = node(follower).kv().propose(new Command.LeaseRevoke(7));
             follower.incarnation().scheduleReadyLoops();
             await(600, revocation::isDone);
             revocation.join();
-            assertEquals(leader.id(), node(leader).leader(), "seed " + seed);
+            assertEquals(leader.id(), node(leader).cluster().leader(), "seed " + seed);
             assertFalse(renewsWithin50Millis(), "seed " + seed);
         }
     }
@@ -241,12 +241,12 @@ class FailoverTest {
     void frequentRenewalsNeverWaitForAQuorum() {
         seed = 1;
         start(3);
-        CompletableFuture<?> grant = node(leader).grantLease(7, 60);
+        CompletableFuture<?> grant = node(leader).leases().grant(7, 60);
         leader.incarnation().scheduleReadyLoops();
         await(1_000, grant::isDone);
         assertTrue(renewsWithin50Millis());
         for (int i = 0; i < 200; i++) {
-            assertEquals(60, node(leader).renewLease(7).getNow(0L), "renewal " + i);
+            assertEquals(60, node(leader).leases().renew(7).getNow(0L), "renewal " + i);
             leader.incarnation().scheduleReadyLoops();
             run(10);
         }
@@ -263,7 +263,7 @@ class FailoverTest {
             // After a silent failure, the election itself may come later than is allowed for it.
             while (cluster.scheduler().now() - crashTime < 1_700 * MILLI) {
                 for (Machine follower : followers) {
-                    assertTrue(node(follower).expectsLeader(), "seed " + seed);
+                    assertTrue(node(follower).cluster().expectsLeader(), "seed " + seed);
                 }
                 cluster.step();
             }
@@ -278,16 +278,16 @@ class FailoverTest {
             followers.getLast().crash();
             Node follower = node(followers.getFirst());
             run(1_700);
-            assertEquals(0, follower.leader(), "seed " + seed);
-            assertTrue(follower.expectsLeader(), "seed " + seed);
+            assertEquals(0, follower.cluster().leader(), "seed " + seed);
+            assertTrue(follower.cluster().expectsLeader(), "seed " + seed);
             run(500);
-            assertFalse(follower.expectsLeader(), "seed " + seed);
-            assertFalse(node(leader).expectsLeader(), "seed " + seed);
+            assertFalse(follower.cluster().expectsLeader(), "seed " + seed);
+            assertFalse(node(leader).cluster().expectsLeader(), "seed " + seed);
         }
     }
 
     private boolean renewsWithin50Millis() {
-        CompletableFuture<Long> renewal = node(leader).renewLease(7);
+        CompletableFuture<Long> renewal = node(leader).leases().renew(7);
         leader.incarnation().scheduleReadyLoops();
         run(50);
         return renewal.getNow(0L) > 0;
@@ -298,7 +298,7 @@ class FailoverTest {
     void eachSubmissionOfAProposalCarriesItsTerm() {
         seed = 1;
         start(3);
-        long term = node(leader).term();
+        long term = node(leader).cluster().term();
         List<Long> terms = new ArrayList<>();
         cluster.network()
                 .setDropFilter(message -> {
@@ -353,7 +353,7 @@ class FailoverTest {
     private static CompletableFuture<?> put(Machine machine) {
         var result =
                 node(machine)
-                        .propose(
+                        .kv().propose(
                                 RegisterWorkload.putCommand(
                                         RegisterWorkload.bytes("key"), "value"));
         machine.incarnation().scheduleReadyLoops();

@@ -44,14 +44,14 @@ class LostRequestTest {
         // backoff.
         cluster.machines().forEach(peer -> cluster.network().cut(follower.id(), peer.id()));
         Node node = follower.incarnation().node();
-        await(MAX_ELECTION_MILLIS, () -> node.leader() != 0);
+        await(MAX_ELECTION_MILLIS, () -> node.cluster().leader() != 0);
         List<CompletableFuture<?>> requests =
                 List.of(
                         node.ready(),
-                        node.propose(
+                        node.kv().propose(
                                 RegisterWorkload.putCommand(
                                         RegisterWorkload.bytes("key"), "value")),
-                        node.readBarrier());
+                        node.kv().readBarrier());
         follower.incarnation().scheduleReadyLoops();
         long reconnectTime = cluster.scheduler().now() + 50 * MILLI;
         await(MAX_ELECTION_MILLIS, () -> cluster.scheduler().now() >= reconnectTime);

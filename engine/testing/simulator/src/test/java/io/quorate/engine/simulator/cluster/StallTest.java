@@ -66,13 +66,13 @@ class StallTest {
             assertTrue(followers.contains(cluster.leader()), "seed " + seed);
             write(follower, 8_000 - millis);
             assertEquals(
-                    Optional.ofNullable(stallReason), node(leader).stallReason(), "seed " + seed);
-            assertEquals(Optional.empty(), node(follower).stallReason(), "seed " + seed);
+                    Optional.ofNullable(stallReason), node(leader).maintenance().stallReason(), "seed " + seed);
+            assertEquals(Optional.empty(), node(follower).maintenance().stallReason(), "seed " + seed);
             awaitWrites();
             await(5_000, () -> node(leader).state().revision() >= revision + writes.size());
             run(300);
             assertEquals(revision + writes.size(), node(leader).state().revision(), "seed " + seed);
-            assertEquals(Optional.empty(), node(leader).stallReason(), "seed " + seed);
+            assertEquals(Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
         }
     }
 
@@ -84,7 +84,7 @@ class StallTest {
             write(followers.getFirst(), 1);
             await(1_500, () -> followers.contains(cluster.leader()));
             run(8_000);
-            assertEquals(Optional.empty(), node(leader).stallReason(), "seed " + seed);
+            assertEquals(Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
         }
     }
 
@@ -146,9 +146,9 @@ class StallTest {
                 write(cluster.machines().getFirst(), round % 2 == 0 ? 8_000 : 1);
                 run(4 * syncMillis);
                 assertNotEquals(revision, node(leader).state().revision(), "seed " + seed);
-                assertEquals(Optional.empty(), node(leader).stallReason(), "seed " + seed);
+                assertEquals(Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
             }
-            assertEquals(term, node(leader).term(), "seed " + seed);
+            assertEquals(term, node(leader).cluster().term(), "seed " + seed);
         }
     }
 
@@ -179,7 +179,7 @@ class StallTest {
                     each -> GrayFailure.BLOCKED_APPLY_LOOP.inject(each, followerMillis * MILLI));
             write(leader, 1);
             run(leaderMillis + 1_000);
-            assertEquals(term, node(leader).term(), "seed " + seed);
+            assertEquals(term, node(leader).cluster().term(), "seed " + seed);
         }
     }
 
@@ -192,7 +192,7 @@ class StallTest {
             if (current != null) GrayFailure.SLOW_DISK.inject(current, 1_100 * MILLI);
             write(leader, 1_000);
         }
-        long elections = node(leader).term() - term;
+        long elections = node(leader).cluster().term() - term;
         assertTrue(elections == 2 || elections == 3, elections + " elections");
     }
 
@@ -203,7 +203,7 @@ class StallTest {
         run(2_000);
         leader = requireNonNull(cluster.leader());
         followers = cluster.machines().stream().filter(machine -> machine != leader).toList();
-        term = node(leader).term();
+        term = node(leader).cluster().term();
         writes.clear();
     }
 
@@ -215,7 +215,7 @@ class StallTest {
     private void write(Machine machine, long millis) {
         Command put = RegisterWorkload.putCommand(RegisterWorkload.bytes("key"), "value");
         for (long elapsed = 0; elapsed < millis; elapsed += 70) {
-            writes.add(node(machine).propose(put));
+            writes.add(node(machine).kv().propose(put));
             machine.incarnation().scheduleReadyLoops();
             run(70);
         }

@@ -1,9 +1,10 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.schema.KeyRecords;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -20,7 +21,7 @@ import java.util.TreeMap;
  * Finds the children of a prefix with the highest number of recent writes. Scans the
  * revision-ordered store backwards on demand, so the write path keeps no counters.
  */
-public record BusyPrefixesQuery(StateReader state) implements QueryHandler {
+public record BusyPrefixesQuery(KvReader reader, StorageReader storage) implements QueryHandler {
     private static final int MAX_CHANGES = 10_000;
     private static final int MAX_RESULTS = 100;
 
@@ -42,8 +43,8 @@ public record BusyPrefixesQuery(StateReader state) implements QueryHandler {
         QueryBudget budget = context.budget();
         Map<KeyTreeNode, PrefixStats.Entry> stats = new TreeMap<>(KeyTreeNode.ORDER);
         // Versions that survived a compaction are not a record of write activity.
-        byte[] oldestRevisionKey = KeyRecords.revisionKey(state.kv().compactRevision() + 1);
-        try (ReadView view = state.storage().view();
+        byte[] oldestRevisionKey = KeyRecords.revisionKey(reader.compactRevision() + 1);
+        try (ReadView view = storage.view();
                 Cursor cursor = view.cursor(Keyspaces.KEY, oldestRevisionKey, null, true)) {
             for (int scanned = 0;
                     scanned < MAX_CHANGES && budget.tryStep() && cursor.next();

@@ -1,8 +1,8 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
 
@@ -15,7 +15,7 @@ import java.util.Optional;
  * through the index, so each child costs O(log n) however many keys it contains, and no values are
  * read.
  */
-public record ChildrenQuery(StateReader state) implements QueryHandler {
+public record ChildrenQuery(KvReader reader) implements QueryHandler {
     static final int PAGE_SIZE = 100;
 
     record Child(byte[] key, boolean directory, int keys) {}
@@ -29,7 +29,7 @@ public record ChildrenQuery(StateReader state) implements QueryHandler {
 
     @Override
     public Page execute(QueryContext context) {
-        return VisibleKeys.runQuery(state, context, keys -> readPage(keys, context));
+        return VisibleKeys.runQuery(reader, context, keys -> readPage(keys, context));
     }
 
     static Page readPage(VisibleKeys keys, QueryContext context) {

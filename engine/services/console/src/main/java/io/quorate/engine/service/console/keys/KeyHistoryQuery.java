@@ -1,8 +1,8 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.KeyScan;
 
@@ -14,7 +14,7 @@ import java.util.Optional;
  * Lists the changes of a key, newest first and across deletions. The console fetches the values
  * through the v3 API.
  */
-public record KeyHistoryQuery(StateReader state) implements QueryHandler {
+public record KeyHistoryQuery(KvReader reader) implements QueryHandler {
     static final int PAGE_SIZE = 50;
 
     /**
@@ -36,7 +36,7 @@ public record KeyHistoryQuery(StateReader state) implements QueryHandler {
     public Page execute(QueryContext context) {
         byte[] key = context.arguments().key();
         if (!context.user().canRead(key)) throw EtcdError.PERMISSION_DENIED.exception();
-        return state.kv().scan(scan -> readPage(scan, key, context));
+        return reader.scan(scan -> readPage(scan, key, context));
     }
 
     private static Page readPage(KeyScan scan, byte[] key, QueryContext context) {

@@ -1,9 +1,9 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
 
@@ -18,13 +18,13 @@ import java.util.TreeMap;
  * Finds the largest children of a prefix. Key counts are exact and come from the index. Sizes are
  * estimated by sampling, so the cost does not grow with the number of keys.
  */
-public record LargePrefixesQuery(StateReader state) implements QueryHandler {
+public record LargePrefixesQuery(KvReader reader) implements QueryHandler {
     private static final int PROBE_COUNT = 100;
     private static final int SAMPLE_SIZE = 64;
 
     @Override
     public PrefixStats execute(QueryContext context) {
-        return VisibleKeys.runQuery(state, context, keys -> collectStats(keys, context));
+        return VisibleKeys.runQuery(reader, context, keys -> collectStats(keys, context));
     }
 
     private static PrefixStats collectStats(VisibleKeys keys, QueryContext context) {

@@ -1,6 +1,6 @@
 package io.quorate.engine.service.console.keys;
 
-import io.quorate.engine.node.Node;
+import io.quorate.engine.node.Leases;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * user sees a lease only with read permission for all of its keys. Only root sees leases without
  * keys.
  */
-public record LeasesQuery(Node node) implements QueryHandler {
+public record LeasesQuery(Leases leases) implements QueryHandler {
     private static final int PAGE_SIZE = 25;
     private static final int MAX_LISTED_KEYS = 3;
 
@@ -45,7 +45,7 @@ public record LeasesQuery(Node node) implements QueryHandler {
         QueryBudget budget = context.budget();
         long[] ids =
                 budget.tryStep()
-                        ? node.state().leases().all().stream()
+                        ? leases.reader().all().stream()
                                 .mapToLong(Lease::id)
                                 .sorted()
                                 .toArray()
@@ -56,7 +56,7 @@ public record LeasesQuery(Node node) implements QueryHandler {
         for (;
                 position < ids.length && visibleLeases.size() < PAGE_SIZE && budget.tryStep();
                 position++) {
-            List<byte[]> keys = node.state().leases().keys(ids[position]);
+            List<byte[]> keys = leases.reader().keys(ids[position]);
             if (!context.user().canSeeLease(keys)) continue;
             visibleLeases.add(
                     new VisibleLease(
@@ -79,7 +79,7 @@ public record LeasesQuery(Node node) implements QueryHandler {
      * the meantime.
      */
     private CompletableFuture<Optional<LeaseSummary>> fetchTtl(VisibleLease lease) {
-        return node.leaseTimeToLive(lease.id)
+        return leases.timeToLive(lease.id)
                 .thenApply(timeToLive -> timeToLive.map(ttl -> toSummary(lease, ttl)));
     }
 

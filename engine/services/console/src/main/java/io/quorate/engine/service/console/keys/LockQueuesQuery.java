@@ -1,10 +1,11 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.LeaseReader;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
@@ -23,7 +24,7 @@ import java.util.TreeSet;
  * is reported only if it was scanned completely, because a partial scan could name the wrong
  * holder.
  */
-public record LockQueuesQuery(StateReader state) implements QueryHandler {
+public record LockQueuesQuery(KvReader reader, LeaseReader leases) implements QueryHandler {
     private static final int MAX_QUEUES = 100;
     private static final int MAX_LISTED_WAITERS = 10;
     private static final int MAX_VALUE_BYTES = 100;
@@ -48,19 +49,19 @@ public record LockQueuesQuery(StateReader state) implements QueryHandler {
 
     @Override
     public QueueList execute(QueryContext context) {
-        return VisibleKeys.runQuery(state, context, keys -> findQueues(keys, context.budget()));
+        return VisibleKeys.runQuery(reader, context, keys -> findQueues(keys, context.budget()));
     }
 
     private QueueList findQueues(VisibleKeys keys, QueryBudget budget) {
         Map<byte[], Queue> queues = new TreeMap<>(Arrays::compareUnsigned);
         long[] leaseIds =
                 budget.tryStep()
-                        ? state.leases().all().stream().mapToLong(Lease::id).toArray()
+                        ? leases.all().stream().mapToLong(Lease::id).toArray()
                         : new long[0];
         budget.chargeMemory((long) Long.BYTES * leaseIds.length);
         for (long leaseId : leaseIds) {
             String id = Long.toString(leaseId, 16);
-            for (byte[] key : state.leases().keys(leaseId)) {
+            for (byte[] key : leases.keys(leaseId)) {
                 if (queues.size() == MAX_QUEUES || !budget.tryStep()) {
                     return new QueueList(List.copyOf(queues.values()), false);
                 }

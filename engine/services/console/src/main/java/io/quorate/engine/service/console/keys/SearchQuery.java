@@ -1,11 +1,11 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.QueryArguments;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
 
@@ -18,7 +18,7 @@ import java.util.Optional;
  * Searches keys and, optionally, values for a substring. Deleted keys match by name until they are
  * compacted, which lets users reach their history.
  */
-public record SearchQuery(StateReader state) implements QueryHandler {
+public record SearchQuery(KvReader reader) implements QueryHandler {
     static final int PAGE_SIZE = 100;
     private static final int EXCERPT_BYTES_BEFORE = 16;
     private static final int EXCERPT_BYTES_AFTER = 80;
@@ -45,7 +45,7 @@ public record SearchQuery(StateReader state) implements QueryHandler {
         if (text.length == 0) throw new ConsoleException(400, "\"text\" must not be empty");
         KeySpan range = KeySpan.prefix(arguments.key());
         return VisibleKeys.runQuery(
-                state,
+                reader,
                 context,
                 keys -> {
                     var scan =

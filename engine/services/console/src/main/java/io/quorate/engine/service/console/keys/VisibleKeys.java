@@ -3,7 +3,6 @@ package io.quorate.engine.service.console.keys;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.state.KvReader;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
 
@@ -19,8 +18,8 @@ import java.util.function.Predicate;
  */
 record VisibleKeys(KeyScan scan, ConsoleUser viewer) {
     /** Runs a query at a single revision; see {@link KvReader#scan}. */
-    static <T> T runQuery(StateReader state, QueryContext context, Function<VisibleKeys, T> query) {
-        return state.kv().scan(scan -> query.apply(new VisibleKeys(scan, context.user())));
+    static <T> T runQuery(KvReader reader, QueryContext context, Function<VisibleKeys, T> query) {
+        return reader.scan(scan -> query.apply(new VisibleKeys(scan, context.user())));
     }
 
     int count(KeySpan span) {

@@ -1,6 +1,8 @@
 package io.quorate.engine.service.console.status;
 
-import io.quorate.engine.node.Node;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.peer.PeerHttpClient.HttpStatusException;
@@ -29,7 +31,9 @@ public final class ClusterStatusCollector {
     private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
     private static final long CACHE_TTL_NANOS = Duration.ofSeconds(1).toNanos();
 
-    private final Node node;
+    private final Cluster cluster;
+    private final Maintenance maintenance;
+    private final Kv kv;
     private final ServerInfo serverInfo;
     private final MetricsQuery metrics;
     private final InstantSource clock;
@@ -47,8 +51,10 @@ public final class ClusterStatusCollector {
             Optional<ClusterStatus.Progress> progress) {}
 
     public ClusterStatusCollector(
-            Node node, ServerInfo serverInfo, MetricsQuery metrics, InstantSource clock) {
-        this.node = node;
+            Cluster cluster, Maintenance maintenance, Kv kv, ServerInfo serverInfo, MetricsQuery metrics, InstantSource clock) {
+        this.cluster = cluster;
+        this.maintenance = maintenance;
+        this.kv = kv;
         this.serverInfo = serverInfo;
         this.metrics = metrics;
         this.clock = clock;
@@ -56,7 +62,7 @@ public final class ClusterStatusCollector {
 
     public Report collect() {
         Map<Long, PeerResponse> responsesById = pollPeers();
-        NodeStatus status = node.status();
+        NodeStatus status = maintenance.status();
         var disk =
                 new ClusterStatus.Disk(
                         status.dbSize(),
@@ -67,12 +73,12 @@ public final class ClusterStatusCollector {
                 new ClusterStatus(
                         Long.toHexString(status.clusterId()),
                         status.term(),
-                        node.state().revision(),
-                        node.state().kv().compactRevision(),
+                        kv.revision(),
+                        kv.reader().compactRevision(),
                         disk,
                         metrics.memory(),
                         metrics.backup(),
-                        node.alarms().stream().map(Alarm::typeName).distinct().toList(),
+                        maintenance.alarms().stream().map(Alarm::typeName).distinct().toList(),
                         status.members().stream()
                                 .sorted(Comparator.comparing(Member::name))
                                 .map(member -> describeMember(member, status, responsesById))
@@ -128,8 +134,8 @@ public final class ClusterStatusCollector {
         if (System.nanoTime() - lastPollNanos < CACHE_TTL_NANOS) return peerResponses;
         Map<Long, PeerResponse> responses = new ConcurrentHashMap<>();
         try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Member member : node.state().membership().members()) {
-                if (member.id() == node.memberId()) continue;
+            for (Member member : cluster.membership().members()) {
+                if (member.id() == cluster.memberId()) continue;
                 executor.execute(() ->
                         poll(member).ifPresent(response -> responses.put(member.id(), response)));
             }
@@ -169,13 +175,13 @@ public final class ClusterStatusCollector {
     }
 
     private QueryArguments getJson(String url, String path) throws IOException {
-        byte[] body = node.getFromPeer(url, path, PEER_TIMEOUT);
+        byte[] body = cluster.getFromPeer(url, path, PEER_TIMEOUT);
         return QueryArguments.parse(new String(body, StandardCharsets.UTF_8));
     }
 
     /** Polls one peer. Lag and clock skew are lower bounds that exclude the round-trip time. */
     private PeerResponse poll(String url) throws IOException {
-        long committedIndex = node.committedIndex();
+        long committedIndex = cluster.committedIndex();
         long sentMillis = clock.millis();
         QueryArguments response = getJson(url, "/members/progress");
         long receivedMillis = Math.max(sentMillis, clock.millis());

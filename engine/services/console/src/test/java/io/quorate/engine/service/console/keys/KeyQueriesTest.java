@@ -106,7 +106,7 @@ class KeyQueriesTest {
         List<String> keys = new ArrayList<>();
         for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
-                    new ChildrenQuery(state)
+                    new ChildrenQuery(state.kv())
                             .execute(context("key", prefix, "from", Latin1Strings.of(next.get())));
             for (ChildrenQuery.Child child : page.rows()) {
                 String key = Latin1Strings.of(child.key());
@@ -124,7 +124,7 @@ class KeyQueriesTest {
         List<String> keys = new ArrayList<>();
         for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
-                    new SearchQuery(state)
+                    new SearchQuery(state.kv())
                             .execute(context("text", text, "from", Latin1Strings.of(next.get())));
             assertEquals(model.size(), page.total());
             for (SearchQuery.Hit hit : page.rows()) {
@@ -168,16 +168,16 @@ class KeyQueriesTest {
             put("lock/" + lease, "v", lease);
         }
         state.commit(StateStore.Durability.SYNC).join();
-        assertEquals(2, new LockQueuesQuery(state).execute(context()).rows().getFirst().length());
+        assertEquals(2, new LockQueuesQuery(state.kv(), state.leases()).execute(context()).rows().getFirst().length());
 
         enableAuthWithReadAccess("lock/2", "");
-        assertEquals(List.of(), new LockQueuesQuery(state).execute(context()).rows());
-        assertEquals(7, new LargePrefixesQuery(state).execute(context()).rows().getFirst().bytes());
-        assertEquals(1, new BusyPrefixesQuery(state).execute(context()).total());
+        assertEquals(List.of(), new LockQueuesQuery(state.kv(), state.leases()).execute(context()).rows());
+        assertEquals(7, new LargePrefixesQuery(state.kv()).execute(context()).rows().getFirst().bytes());
+        assertEquals(1, new BusyPrefixesQuery(state.kv(), state.storage()).execute(context()).total());
         assertEquals(1, AccountQueries.listUsersAndRoles(context()).users().size());
         assertThrows(
                 EtcdException.class,
-                () -> new KeyHistoryQuery(state).execute(context("key", "lock/1")));
+                () -> new KeyHistoryQuery(state.kv()).execute(context("key", "lock/1")));
         assertThrows(
                 EtcdException.class, () -> AccountQueries.keyAccess(context("user", "another")));
         assertThrows(
@@ -221,7 +221,7 @@ class KeyQueriesTest {
                         new KeyHistoryQuery.Change(6, 6, true, false),
                         new KeyHistoryQuery.Change(5, 5, false, true),
                         new KeyHistoryQuery.Change(3, 4, false, false)),
-                new KeyHistoryQuery(state).execute(context("key", "a")).rows());
+                new KeyHistoryQuery(state.kv()).execute(context("key", "a")).rows());
     }
 
     @Test
@@ -231,7 +231,7 @@ class KeyQueriesTest {
             put("z/" + i, "12345", 0);
         }
         PrefixStats.Entry first =
-                new LargePrefixesQuery(state).execute(context()).rows().getFirst();
+                new LargePrefixesQuery(state.kv()).execute(context()).rows().getFirst();
         assertEquals("z/", Latin1Strings.of(first.key()));
         assertEquals(3000, first.bytes());
     }

@@ -1,30 +1,26 @@
 package io.quorate.engine.service.host.call;
 
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.AuditEvent;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.service.pipeline.RequestContext;
 import com.google.protobuf.Message;
 
 import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.api.common.PluginFailureException;
-import io.quorate.api.http.ConnectionAttributes;
-import io.quorate.api.proto.KVGrpc;
 import io.quorate.engine.service.host.memory.Charge;
 import io.quorate.engine.service.policy.AuditTargets;
-import io.quorate.engine.service.policy.ClientInfo;
-import io.quorate.spi.audit.AuditRecord;
 import io.quorate.spi.service.Store;
 
 import java.io.InputStream;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * One gRPC call or REST request: its credentials, its {@link Store}, and the requests to the v3 API
@@ -32,11 +28,6 @@ import java.util.stream.Stream;
  * Thread-safe.
  */
 public final class CallScope implements AutoCloseable {
-    private static final List<Metadata.Key<String>> CREDENTIAL_HEADERS =
-            Stream.of("token", "authorization", "grpcgateway-accept")
-                    .map(name -> Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER))
-                    .toList();
-
     /** The plugin's objects and the stacks of the call's threads. */
     private static final int CALL_BYTES = 16 << 10;
 
@@ -57,12 +48,13 @@ public final class CallScope implements AutoCloseable {
     private final String method;
     private final Attributes attributes;
     private final Client client;
+ private final RequestContext context;
     private final Metadata credentials = new Metadata();
     private final Store store = new CallerStore(this);
     private final Charge charge;
     private final Charge results;
     private final Set<LocalCall<?>> localCalls = ConcurrentHashMap.newKeySet();
-    private volatile String user = "";
+    
     private volatile boolean wrote;
     private volatile boolean closed;
 
@@ -87,15 +79,16 @@ public final class CallScope implements AutoCloseable {
         this.client = client;
         this.charge = member.memory().forCall();
         this.results = member.memory().forCall();
-        for (Metadata.Key<String> key : CREDENTIAL_HEADERS) {
+        for (Metadata.Key<String> key : Credentials.HEADERS) {
             Iterable<String> values = headers.removeAll(key);
             if (values != null) credentials.put(key, values.iterator().next());
-        }
+ }
+ this.context = member.pipeline().begin(attributes, Credentials.of(credentials, attributes));
     }
 
     /** Returns whether a header, named in lower case, carries credentials. */
     public static boolean isCredential(String header) {
-        return CREDENTIAL_HEADERS.stream().anyMatch(key -> key.name().equals(header));
+        return Credentials.HEADERS.stream().anyMatch(key -> key.name().equals(header));
     }
 
     /**
@@ -105,12 +98,11 @@ public final class CallScope implements AutoCloseable {
     public Status admit() {
         if (!charge.growTo(CALL_BYTES)) return Statuses.OVERLOADED;
         try {
-            var call =
-                    new LocalCall<>(
-                            member.method(KVGrpc.getRangeMethod()), attributes, response -> {});
-            user = member.authenticator().authenticate(call, credentials());
-            return Status.OK;
-        } catch (RuntimeException e) {
+            context.require(Access.USER);
+return Status.OK;
+ } catch (EtcdException e) {
+ return Status.fromCodeValue(e.error().grpcCode()).withDescription(e.getMessage());
+ } catch (RuntimeException e) {
             return Statuses.of(e);
         }
     }
@@ -179,7 +171,7 @@ public final class CallScope implements AutoCloseable {
 
     /** Returns the user name; empty while auth is disabled. */
     public String user() {
-        return user;
+        return context.user();
     }
 
     /** Records that the call is audited as a write. */
@@ -194,27 +186,8 @@ public final class CallScope implements AutoCloseable {
      * @param denied whether authentication or authorization failed
      */
     public void audit(String code, String error, boolean denied) {
-        member.audit()
-                .filter(trail -> trail.shouldAudit(wrote, denied))
-                .ifPresent(trail -> {
-                    ClientInfo remote =
-                            ClientInfo.of(
-                                    attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-                                    attributes.get(ConnectionAttributes.CERTIFICATES));
-                    trail.add(
-                            new AuditRecord(
-                                    Instant.now().truncatedTo(ChronoUnit.MILLIS),
-                                    user,
-                                    remote.certificate(),
-                                    remote.address(),
-                                    method,
-                                    List.of(),
-                                    0,
-                                    0,
-                                    code,
-                                    AuditTargets.truncate(error)));
-                });
-    }
+        context.audit(wrote, denied, () -> new AuditEvent(method, new AuditTargets(), 0, code, error));
+}
 
     /** Invalidates the store and ends its watches. Does not block. Idempotent. */
     public void endRequests() {

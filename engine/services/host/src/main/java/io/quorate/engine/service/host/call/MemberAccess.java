@@ -1,20 +1,18 @@
 package io.quorate.engine.service.host.call;
 
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.quorate.engine.service.extension.CallAuthenticator;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.host.memory.ListenerMemory;
-import io.quorate.engine.service.policy.AuditTrail;
 
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
 /**
- * What calls use of the member: the v3 API, authentication, the audit trail and memory.
+ * What calls use of the member: the v3 API, the request pipeline and memory.
  * Thread-safe.
  */
 public final class MemberAccess {
@@ -41,13 +39,10 @@ public final class MemberAccess {
         return env.maxMessageBytes();
     }
 
-    CallAuthenticator authenticator() {
-        return env.authenticator();
+    Pipeline pipeline() {
+        return env.pipeline();
     }
 
-    Optional<AuditTrail> audit() {
-        return env.audit();
-    }
 
     /** Returns a method of the v3 API. Its responses need not be generated messages. */
     @SuppressWarnings("unchecked") // the services keep the generated request types

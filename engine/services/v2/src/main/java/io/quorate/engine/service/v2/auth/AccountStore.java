@@ -1,11 +1,11 @@
 package io.quorate.engine.service.v2.auth;
 
+import io.quorate.engine.node.Auth;
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
-import io.quorate.engine.service.v2.protocol.LocalMember;
-import io.quorate.engine.state.StateReader;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Command.Precondition;
@@ -58,7 +58,7 @@ public final class AccountStore {
 
     private static final long MAX_WAIT_SECONDS = 30;
 
-    private final LocalMember member;
+    private final V2Backend backend;
     private final long maxReadableChars;
     private final AtomicBoolean hasLoggedUnreadable = new AtomicBoolean();
 
@@ -68,10 +68,10 @@ public final class AccountStore {
     /** The same for updates, which keep a parsed account until their proposal is applied. */
     private final Lock updateLock = new ReentrantLock(true);
 
-    public AccountStore(LocalMember member) {
-        this.member = member;
+    public AccountStore(V2Backend backend) {
+        this.backend = backend;
         this.maxReadableChars =
-                JsonResponses.maxReadableAccountChars(member.node().memory().responses());
+                JsonResponses.maxReadableAccountChars(backend.memory().responses());
     }
 
     /** Returns whether v2 auth is enabled. */
@@ -218,10 +218,10 @@ public final class AccountStore {
     }
 
     private boolean isActive(V2Node.File account) {
-        StateReader state = member.node().state();
-        return !state.auth().enabled()
+        Auth v3Auth = backend.auth();
+        return !v3Auth.state().enabled()
                 || AccountJson.isWrittenUnderV3Auth(account.value())
-                        && account.modifiedIndex() > state.v2IndexAtAuthEnable();
+                        && account.modifiedIndex() > v3Auth.v2IndexAtEnable();
     }
 
     /**
@@ -265,14 +265,14 @@ public final class AccountStore {
     }
 
     private Optional<V2Node.File> findKey(String path) {
-        return member.store().peek(path) instanceof Found found
+        return backend.store().peek(path) instanceof Found found
                         && found.node() instanceof V2Node.File keyNode
                 ? Optional.of(keyNode)
                 : Optional.empty();
     }
 
     private void forEachAccount(String directory, BiConsumer<String, String> nameAndJson) {
-        Optional<V2Cursor> opened = member.store().openCursor(directory);
+        Optional<V2Cursor> opened = backend.store().openCursor(directory);
         if (opened.isEmpty()) return;
         try (V2Cursor cursor = opened.get()) {
             new V2NodeVisitor() {
@@ -311,7 +311,7 @@ public final class AccountStore {
         String storedJson = AccountJson.markIfV3Auth(caller, value);
         requireWithinSizeLimit(storedJson);
         createDirectories(caller);
-        V2Result result = member.propose(newCreateCommand(path, storedJson, false), caller);
+        V2Result result = backend.propose(newCreateCommand(path, storedJson, false), caller);
         if (result instanceof Rejection) {
             throw authError(409, errorMessage);
         }
@@ -323,13 +323,13 @@ public final class AccountStore {
             return;
         }
         for (String directory : List.of(V2Store.AUTH_ROOT, USERS_DIRECTORY, ROLES_DIRECTORY)) {
-            member.propose(newCreateCommand(directory, "", true), caller);
+            backend.propose(newCreateCommand(directory, "", true), caller);
         }
-        member.propose(newCreateCommand(ENABLED_KEY, "false", false), caller);
+        backend.propose(newCreateCommand(ENABLED_KEY, "false", false), caller);
     }
 
     private V2Command newCreateCommand(String path, String value, boolean isDirectory) {
-        return new V2Command.Create(path, value, isDirectory, false, 0, member.epochNanos());
+        return new V2Command.Create(path, value, isDirectory, false, 0, backend.epochNanos());
     }
 
     /**
@@ -374,7 +374,7 @@ public final class AccountStore {
             Function<T, String> serializer,
             Caller caller) {
         while (true) {
-            member.awaitLinearizable();
+            backend.awaitLinearizable();
             V2Node.File currentNode = findKey(path).orElseThrow(() -> authError(404, errorMessage));
             if (!isActive(currentNode)) {
                 // Anyone could have created an inactive account. Reject the update, because it
@@ -390,14 +390,14 @@ public final class AccountStore {
                 requireWithinSizeLimit(storedJson);
             }
             V2Result result =
-                    member.propose(
+                    backend.propose(
                             new V2Command.CompareAndSwap(
                                     path,
                                     new Precondition("", currentNode.modifiedIndex()),
                                     storedJson,
                                     0,
                                     false,
-                                    member.epochNanos()),
+                                    backend.epochNanos()),
                             caller);
             if (result instanceof V2StoreEvent) {
                 return updatedAccount;
@@ -419,8 +419,8 @@ public final class AccountStore {
 
     private void delete(String path, String errorMessage, Caller caller) {
         var deleteCommand =
-                V2Command.delete(path, false, false, Precondition.NONE, member.epochNanos());
-        if (member.propose(deleteCommand, caller) instanceof Rejection) {
+                V2Command.delete(path, false, false, Precondition.NONE, backend.epochNanos());
+        if (backend.propose(deleteCommand, caller) instanceof Rejection) {
             throw authError(404, errorMessage);
         }
     }
@@ -447,8 +447,8 @@ public final class AccountStore {
     }
 
     private void setEnabled(String value, Caller caller) {
-        member.propose(
-                new V2Command.Update(ENABLED_KEY, value, 0, false, member.epochNanos()), caller);
+        backend.propose(
+                new V2Command.Update(ENABLED_KEY, value, 0, false, backend.epochNanos()), caller);
     }
 
     private static void requireWithinSizeLimit(String storedJson) {

@@ -3,7 +3,7 @@ package io.quorate.engine.service.v2.auth;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.service.v2.protocol.RequestError;
 import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.auth.AuthState;
@@ -37,17 +37,17 @@ public final class V2Authorizer {
     private static final String INSUFFICIENT_CREDENTIALS = "Insufficient credentials";
     private static final String BASIC_PREFIX = "Basic ";
 
-    private final LocalMember member;
+    private final V2Backend backend;
     private final AccountStore accounts;
     private final CredentialCache credentialCache;
     private final CertificateUserMapper certificateUserMapper;
 
     public V2Authorizer(
-            LocalMember member,
+            V2Backend backend,
             AccountStore accounts,
             CredentialCache credentialCache,
             CertificateUserMapper certificateUserMapper) {
-        this.member = member;
+        this.backend = backend;
         this.accounts = accounts;
         this.credentialCache = credentialCache;
         this.certificateUserMapper = certificateUserMapper;
@@ -131,7 +131,7 @@ public final class V2Authorizer {
         Optional<Caller> caller = authorize(credentials, permissionCheck);
         if (credentials.isPresent()) {
             // If auth is disabled, the password has not been verified.
-            boolean isAuthEnabled = accounts.isEnabled() || member.node().state().auth().enabled();
+            boolean isAuthEnabled = accounts.isEnabled() || backend.auth().state().enabled();
             requestContext.recordUser(credentials.get().name, isAuthEnabled && caller.isPresent());
         }
         return caller;
@@ -145,7 +145,7 @@ public final class V2Authorizer {
      */
     private Optional<Caller> authorize(
             Optional<Credentials> credentials, Predicate<Stream<V2Role>> permissionCheck) {
-        AuthState v3Auth = member.node().state().auth();
+        AuthState v3Auth = backend.auth().state();
         boolean v2AuthEnabled = accounts.isEnabled();
         if (!v2AuthEnabled && !v3Auth.enabled()) {
             return Optional.of(Caller.ANONYMOUS);

@@ -1,7 +1,7 @@
 package io.quorate.engine.service.v2.cluster;
 
 import io.quorate.engine.service.v2.auth.V2Authorizer;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 
 import jakarta.inject.Inject;
 import jakarta.ws.rs.GET;
@@ -15,12 +15,12 @@ import java.util.stream.Collectors;
 /** The {@code /v2/machines} endpoint, from which clients discover the members. */
 @Path("/v2/machines")
 public final class MachinesResource {
-    private final LocalMember member;
+    private final V2Backend backend;
     private final V2Authorizer authorizer;
 
     @Inject
-    MachinesResource(LocalMember member, V2Authorizer authorizer) {
-        this.member = member;
+    MachinesResource(V2Backend backend, V2Authorizer authorizer) {
+        this.backend = backend;
         this.authorizer = authorizer;
     }
 
@@ -29,7 +29,7 @@ public final class MachinesResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         String urls =
-                member.node().state().membership().members().stream()
+                backend.cluster().membership().members().stream()
                         .flatMap(member -> member.clientUrls().stream())
                         .sorted()
                         .collect(Collectors.joining(", "));

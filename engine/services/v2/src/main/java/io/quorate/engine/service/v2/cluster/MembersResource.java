@@ -1,14 +1,15 @@
 package io.quorate.engine.service.v2.cluster;
 
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
@@ -36,13 +37,13 @@ import java.util.Optional;
 public final class MembersResource {
     private static final String JSON_MEDIA_TYPE = "application/json";
 
-    private final LocalMember localMember;
+    private final V2Backend backend;
     private final JsonResponses responses;
     private final V2Authorizer authorizer;
 
     @Inject
-    MembersResource(LocalMember localMember, JsonResponses responses, V2Authorizer authorizer) {
-        this.localMember = localMember;
+    MembersResource(V2Backend backend, JsonResponses responses, V2Authorizer authorizer) {
+        this.backend = backend;
         this.responses = responses;
         this.authorizer = authorizer;
     }
@@ -52,10 +53,7 @@ public final class MembersResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("members").beginArray();
-        localMember
-                .node()
-                .state()
-                .membership()
+        backend.cluster().membership()
                 .members()
                 .forEach(member -> writeMember(member, json));
         return responses.jsonLine(200, json.endArray().endObject());
@@ -66,12 +64,12 @@ public final class MembersResource {
     @Path("leader")
     public Response leader(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
-        Node node = localMember.node();
-        if (node.leader() == 0 && node.expectsLeader()) {
-            node.readBarrier().exceptionally(_ -> null).join();
+        Cluster cluster = backend.cluster();
+        if (cluster.leader() == 0 && cluster.expectsLeader()) {
+            backend.awaitElection();
         }
         Member leader =
-                findMember(node.leader())
+                findMember(cluster.leader())
                         .orElseThrow(() -> new HttpStatusException(503, "During election"));
         JsonWriter json = JsonWriter.goCompatible();
         writeMember(leader, json);
@@ -86,7 +84,7 @@ public final class MembersResource {
     }
 
     private Optional<Member> findMember(long id) {
-        return localMember.node().state().membership().members().stream()
+        return backend.cluster().membership().members().stream()
                 .filter(member -> member.id() == id)
                 .findAny();
     }
@@ -106,7 +104,7 @@ public final class MembersResource {
     public Response add(@Context ContainerRequestContext request) {
         authorizer.authorizeAdmin(request);
         List<String> urls = readPeerUrls(request);
-        long id = MemberIds.joiningMemberId(urls, localMember.epochSeconds());
+        long id = MemberIds.joiningMemberId(urls, backend.epochSeconds());
         Member newMember = new Member(id, "", urls, List.of(), false);
         reconfigure(new Command.MemberAdd(newMember), id);
         JsonWriter json = JsonWriter.goCompatible();
@@ -146,14 +144,14 @@ public final class MembersResource {
 
     private void reconfigure(Command change, long id) {
         try {
-            localMember.reconfigure(change);
+            RequestContext.await(backend.cluster().reconfigure(change));
         } catch (EtcdException e) {
             String hexId = Long.toHexString(id);
             throw switch (e.error()) {
                 case PEER_URL_EXISTS -> new HttpStatusException(409, "membership: peerURL exists");
                 case MEMBER_EXISTS -> new HttpStatusException(409, "membership: ID exists");
                 case MEMBER_NOT_FOUND ->
-                        localMember.node().state().membership().isRemoved(id)
+                        backend.cluster().membership().isRemoved(id)
                                 ? new HttpStatusException(
                                         410, "Member permanently removed: " + hexId)
                                 : new HttpStatusException(404, "No such member: " + hexId);

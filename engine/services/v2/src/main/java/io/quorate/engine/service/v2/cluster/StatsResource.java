@@ -1,14 +1,14 @@
 package io.quorate.engine.service.v2.cluster;
 
+import io.quorate.engine.node.Cluster;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.JsonWriter;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.AppendStatistics.Rate;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.GoTime;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.state.model.Member;
 import io.quorate.engine.v2store.V2Statistics;
 import io.quorate.engine.v2store.V2Statistics.Operation;
@@ -44,12 +44,12 @@ public final class StatsResource {
     private static final Instant START_TIME =
             ProcessHandle.current().info().startInstant().orElseGet(Instant::now);
 
-    private final LocalMember localMember;
+    private final V2Backend backend;
     private final V2Authorizer authorizer;
 
     @Inject
-    StatsResource(LocalMember localMember, V2Authorizer authorizer) {
-        this.localMember = localMember;
+    StatsResource(V2Backend backend, V2Authorizer authorizer) {
+        this.backend = backend;
         this.authorizer = authorizer;
     }
 
@@ -58,25 +58,25 @@ public final class StatsResource {
     @Path("self")
     public Response self(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
-        Node node = localMember.node();
-        Instant now = localMember.now();
-        Duration leaderAge = node.leaderAge().orElse(Duration.ZERO);
+        Cluster cluster = backend.cluster();
+        Instant now = backend.now();
+        Duration leaderAge = cluster.leaderAge().orElse(Duration.ZERO);
         JsonWriter json = JsonWriter.goCompatible().beginObject();
-        json.name("name").value(localMember.name());
-        json.name("id").value(Long.toHexString(node.memberId()));
-        json.name("state").value(isLeader(node) ? "StateLeader" : "StateFollower");
+        json.name("name").value(backend.name());
+        json.name("id").value(Long.toHexString(cluster.memberId()));
+        json.name("state").value(isLeader(cluster) ? "StateLeader" : "StateFollower");
         json.name("startTime").value(GoTime.format(START_TIME));
         json.name("leaderInfo").beginObject();
-        json.name("leader").value(node.leader() == 0 ? "" : Long.toHexString(node.leader()));
+        json.name("leader").value(cluster.leader() == 0 ? "" : Long.toHexString(cluster.leader()));
         json.name("uptime").value(GoFormat.formatDuration(leaderAge));
         json.name("startTime").value(GoTime.format(now.minus(leaderAge))).endObject();
-        write("recv", node.appendStatistics().received(), json);
-        write("send", node.appendStatistics().sent(), json);
+        write("recv", cluster.appendStatistics().received(), json);
+        write("send", cluster.appendStatistics().sent(), json);
         return jsonResponse(json.endObject());
     }
 
-    private static boolean isLeader(Node node) {
-        return node.leader() == node.memberId();
+    private static boolean isLeader(Cluster cluster) {
+        return cluster.leader() == cluster.memberId();
     }
 
     private static void write(String direction, Rate appendRate, JsonWriter json) {
@@ -92,17 +92,17 @@ public final class StatsResource {
     @Path("leader")
     public Response leader(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
-        Node node = localMember.node();
-        if (!isLeader(node)) {
+        Cluster cluster = backend.cluster();
+        if (!isLeader(cluster)) {
             throw new HttpStatusException(403, "not current leader");
         }
         JsonWriter json = JsonWriter.goCompatible().beginObject();
-        json.name("leader").value(Long.toHexString(node.memberId()));
+        json.name("leader").value(Long.toHexString(cluster.memberId()));
         json.name("followers").beginObject();
-        for (Member member : node.state().membership().members()) {
-            if (member.id() != node.memberId()) {
+        for (Member member : cluster.membership().members()) {
+            if (member.id() != cluster.memberId()) {
                 json.name(Long.toHexString(member.id()));
-                write(node.appendStatistics().followerStats(member.id()), json);
+                write(cluster.appendStatistics().followerStats(member.id()), json);
             }
         }
         return jsonResponse(json.endObject().endObject());
@@ -129,7 +129,7 @@ public final class StatsResource {
     @Path("store")
     public Response store(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
-        V2Statistics statistics = localMember.store().statistics();
+        V2Statistics statistics = backend.store().statistics();
         JsonWriter json = JsonWriter.goCompatible().beginObject();
         for (Operation operation : Operation.values()) {
             json.name(OPERATION_NAMES.get(operation) + "Success")
@@ -138,7 +138,7 @@ public final class StatsResource {
                     .value(statistics.failureCount(operation));
         }
         json.name("expireCount").value(statistics.expiredCount());
-        json.name("watchers").value(localMember.store().watcherCount());
+        json.name("watchers").value(backend.store().watcherCount());
         return jsonResponse(json.endObject());
     }
 }

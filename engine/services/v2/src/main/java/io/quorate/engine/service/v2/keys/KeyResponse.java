@@ -5,7 +5,7 @@ import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
 import io.quorate.api.jersey.StreamingBody;
 import io.quorate.engine.service.v2.protocol.KeyException;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 
 import jakarta.ws.rs.core.Response;
 
@@ -34,8 +34,8 @@ public record KeyResponse(int status, long index, byte[] json, @Nullable Streami
         return new KeyResponse(failure.status(), failure.index, KeyJson.encodeError(failure));
     }
 
-    void send(LocalMember member, HttpResponseWriter writer) {
-        var head = new ResponseHead(status, HeaderFields.of(headers(member)));
+    void send(V2Backend backend, HttpResponseWriter writer) {
+        var head = new ResponseHead(status, HeaderFields.of(headers(backend)));
         if (stream == null) {
             writer.send(head, json);
         } else {
@@ -44,27 +44,27 @@ public record KeyResponse(int status, long index, byte[] json, @Nullable Streami
         }
     }
 
-    public Response.ResponseBuilder toJaxRs(LocalMember member) {
+    public Response.ResponseBuilder toJaxRs(V2Backend backend) {
         Response.ResponseBuilder response =
                 Response.status(status).entity(stream == null ? json : stream);
-        String[] headers = headers(member);
+        String[] headers = headers(backend);
         for (int i = 0; i < headers.length; i += 2) response.header(headers[i], headers[i + 1]);
         return response;
     }
 
     /** Returns alternating header names and values. Error responses have no Raft headers. */
-    private String[] headers(LocalMember member) {
+    private String[] headers(V2Backend backend) {
         String[] allHeaders = {
             "Content-Type",
             "application/json",
-            LocalMember.CLUSTER_ID_HEADER,
-            member.clusterId(),
-            LocalMember.INDEX_HEADER,
+            V2Backend.CLUSTER_ID_HEADER,
+            backend.clusterId(),
+            V2Backend.INDEX_HEADER,
             Long.toUnsignedString(index),
             "X-Raft-Index",
-            Long.toString(member.node().committedIndex()),
+            Long.toString(backend.cluster().committedIndex()),
             "X-Raft-Term",
-            Long.toString(member.node().term())
+            Long.toString(backend.cluster().term())
         };
         return status < 400 ? allHeaders : Arrays.copyOf(allHeaders, allHeaders.length - 4);
     }

@@ -1,12 +1,18 @@
 package io.quorate.engine.service.v2.keys;
 
+import io.quorate.engine.state.model.EtcdError;
+import java.util.function.Function;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v2.protocol.RequestError;
+import io.quorate.engine.service.policy.RequestLimiter;
+import java.nio.charset.StandardCharsets;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LargeBody;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
@@ -42,27 +48,48 @@ public final class KeyService {
      */
     private final Semaphore pendingSegments = new Semaphore(MAX_PENDING_SEGMENTS, true);
 
-    private final LocalMember member;
+    private final V2Backend backend;
     private final V2Authorizer authorizer;
-    private final KeyRateLimiter limiter;
+    
     private final MemoryPool responses;
 
-    public KeyService(LocalMember member, V2Authorizer authorizer, KeyRateLimiter limiter) {
-        this.member = member;
+    public KeyService(V2Backend backend, V2Authorizer authorizer ) {
+        this.backend = backend;
         this.authorizer = authorizer;
-        this.limiter = limiter;
-        this.responses = member.node().memory().responses();
+        
+        this.responses = backend.memory().responses();
     }
 
     KeyResponse read(V2RequestContext requestContext, KeyRequest request) {
         authorizer.authorizeKey(requestContext, request, false);
         boolean headOnly = requestContext.head().method().equals("HEAD");
-        return limiter.runWithPermit(
-                requestContext, request, sent -> readFromStore(request, headOnly, sent));
+        return withRateLimits(
+                requestContext, request, context -> readFromStore(request, headOnly, context::chargeResponse));
+    }
+
+    /**
+     * Runs a request once the rate limits admit it. Watches are exempt.
+     *
+     * @param handler must charge the bytes of a streamed response as they are sent
+     */
+    private KeyResponse withRateLimits(V2RequestContext requestContext, KeyRequest request, Function<RequestContext, KeyResponse> handler) {
+        try (RequestContext context = backend.context(requestContext)) {
+            if (!context.tryPassRateLimits(() -> cost(request))) {
+                // The error that etcd reports when it limits requests.
+                throw KeyException.ofRequestError(RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());
+            }
+            KeyResponse response = handler.apply(context);
+            context.chargeResponse(response.json().length);
+            return response;
+        }
+    }
+
+    private static RequestLimiter.Cost cost(KeyRequest request) {
+        return new RequestLimiter.Cost(request.key().length() + request.value().length(), prefix -> request.key().startsWith(new String(prefix, StandardCharsets.UTF_8)), /* hasPriority= */ false);
     }
 
     private KeyResponse readFromStore(KeyRequest request, boolean headOnly, LongConsumer sent) {
-        if (request.quorum()) member.awaitLinearizable();
+        if (request.quorum()) backend.awaitLinearizable();
         while (true) {
             Optional<KeyResponse> response =
                     readIfSmall(request, headOnly).or(() -> readLarge(request, sent));
@@ -71,7 +98,7 @@ public final class KeyService {
     }
 
     private Optional<KeyResponse> readIfSmall(KeyRequest request, boolean headOnly) {
-        return switch (member.store().get(request.path())) {
+        return switch (backend.store().get(request.path())) {
             case Found(var path, var node, long index) ->
                     KeyJson.encodeIfSmall(json ->
                                     KeyJson.writeGet(
@@ -85,7 +112,7 @@ public final class KeyService {
     /** Waits for memory, and then opens a cursor. Returns empty if the node no longer exists. */
     private Optional<KeyResponse> readLarge(KeyRequest request, LongConsumer sent) {
         LargeBody body = LargeBody.reserve(responses, LargeBody.BUFFER_BYTES);
-        Optional<V2Cursor> opened = member.store().openCursor(request.path());
+        Optional<V2Cursor> opened = backend.store().openCursor(request.path());
         if (opened.isEmpty()) body.close();
         return opened.map(cursor -> {
             Consumer<JsonWriter> content =
@@ -105,27 +132,27 @@ public final class KeyService {
     WatchBody watch(V2RequestContext requestContext, KeyRequest request) {
         authorizer.authorizeKey(requestContext, request, false);
         return WatchBody.start(
-                member, request, authorizer.watchPermissionCheck(requestContext, request));
+                backend, request, authorizer.watchPermissionCheck(requestContext, request));
     }
 
     KeyResponse write(V2RequestContext requestContext, KeyRequest request, V2Command command) {
         Caller caller = authorizer.authorizeKey(requestContext, request, true);
-        String user = requestContext.user();
+        
         try {
-            return limiter.runWithPermit(
+            return withRateLimits(
                     requestContext,
                     request,
-                    sent -> toResponse(request, propose(request, command, caller, user), sent));
+                    context -> toResponse(request, propose(request, command, caller, context), context::chargeResponse));
         } catch (KeyException e) {
             if (e.isAdmissionError()) requestContext.recordError(e.reason);
             throw e;
         }
     }
 
-    private V2Result propose(KeyRequest request, V2Command command, Caller caller, String user) {
+    private V2Result propose(KeyRequest request, V2Command command, Caller caller, RequestContext context) {
         boolean creates = command instanceof V2Command.Set || command instanceof V2Command.Create;
         int segments = creates ? (int) request.key().chars().filter(c -> c == '/').count() : 0;
-        if (segments <= SHALLOW_KEY_SEGMENTS) return member.propose(command, caller, user);
+        if (segments <= SHALLOW_KEY_SEGMENTS) return backend.propose(command, caller, context);
         try {
             if (!pendingSegments.tryAcquire(segments, MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
                 throw KeyException.overloaded();
@@ -135,7 +162,7 @@ public final class KeyService {
             throw KeyException.overloaded();
         }
         try {
-            return member.propose(command, caller, user);
+            return backend.propose(command, caller, context);
         } finally {
             pendingSegments.release(segments);
         }

@@ -7,11 +7,10 @@ import io.quorate.api.jersey.RawRequest;
 import io.quorate.engine.service.v2.protocol.AuditFilter;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.v2store.V2Path;
 
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -22,13 +21,13 @@ import java.util.Set;
 public final class KeysFastPath implements FastPath {
     private static final Set<String> METHODS = Set.of("GET", "PUT", "POST", "DELETE");
 
-    private final LocalMember member;
+    private final V2Backend backend;
     private final KeyService keyService;
-    private final Optional<AuditFilter> auditFilter;
+    private final AuditFilter auditFilter;
 
     public KeysFastPath(
-            LocalMember member, KeyService keyService, Optional<AuditFilter> auditFilter) {
-        this.member = member;
+            V2Backend backend, KeyService keyService, AuditFilter auditFilter) {
+        this.backend = backend;
         this.keyService = keyService;
         this.auditFilter = auditFilter;
     }
@@ -39,17 +38,17 @@ public final class KeysFastPath implements FastPath {
         V2RequestContext call = new V2RequestContext(request);
         KeyResponse response;
         try {
-            KeyRequest keyRequest = KeyRequest.of(call, member);
+            KeyRequest keyRequest = KeyRequest.of(call, backend);
             if (keyRequest.isWatch()) return false;
             response = serve(call, keyRequest);
         } catch (KeyException failure) {
             response = KeyResponse.of(failure);
         } catch (RuntimeException e) {
-            auditIfEnabled(call, 500, 0);
+            auditFilter.audit(call, 500, 0);
             throw e;
         }
-        auditIfEnabled(call, response.status(), response.index());
-        response.send(member, writer);
+        auditFilter.audit(call, response.status(), response.index());
+        response.send(backend, writer);
         return true;
     }
 
@@ -70,7 +69,4 @@ public final class KeysFastPath implements FastPath {
         };
     }
 
-    private void auditIfEnabled(V2RequestContext call, int status, long index) {
-        if (auditFilter.isPresent()) auditFilter.get().audit(call, status, index);
-    }
 }

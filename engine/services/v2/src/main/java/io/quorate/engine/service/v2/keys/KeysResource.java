@@ -1,7 +1,7 @@
 package io.quorate.engine.service.v2.keys;
 
 import io.quorate.engine.service.v2.protocol.KeyRequest;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.v2store.V2Command;
 
@@ -23,12 +23,12 @@ import java.util.function.Function;
  */
 @Path("/v2/keys{path: (/.*)?}")
 public final class KeysResource {
-    private final LocalMember member;
+    private final V2Backend backend;
     private final KeyService keyService;
 
     @Inject
-    KeysResource(LocalMember member, KeyService keyService) {
-        this.member = member;
+    KeysResource(V2Backend backend, KeyService keyService) {
+        this.backend = backend;
         this.keyService = keyService;
     }
 
@@ -36,10 +36,10 @@ public final class KeysResource {
     @GET
     public Response get(@Context ContainerRequestContext request) {
         V2RequestContext call = V2RequestContext.of(request);
-        KeyRequest keyRequest = KeyRequest.of(call, member);
-        if (!keyRequest.isWatch()) return keyService.read(call, keyRequest).toJaxRs(member).build();
+        KeyRequest keyRequest = KeyRequest.of(call, backend);
+        if (!keyRequest.isWatch()) return keyService.read(call, keyRequest).toJaxRs(backend).build();
         WatchBody watchBody = keyService.watch(call, keyRequest);
-        return new KeyResponse(200, watchBody.startIndex(), watchBody).toJaxRs(member).build();
+        return new KeyResponse(200, watchBody.startIndex(), watchBody).toJaxRs(backend).build();
     }
 
     /** Sets, creates, updates or compare-and-swaps a key. */
@@ -61,10 +61,10 @@ public final class KeysResource {
     }
 
     private Response write(V2RequestContext call, Function<KeyRequest, V2Command> toCommand) {
-        KeyRequest keyRequest = KeyRequest.of(call, member);
+        KeyRequest keyRequest = KeyRequest.of(call, backend);
         return keyService
                 .write(call, keyRequest, toCommand.apply(keyRequest))
-                .toJaxRs(member)
+                .toJaxRs(backend)
                 .build();
     }
 }

@@ -6,7 +6,7 @@ import io.quorate.api.jersey.StreamingBody;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LargeBody;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2Watcher;
 
@@ -56,8 +56,8 @@ final class WatchBody implements StreamingBody {
      * @param mayRead whether the client may still read the key; checked before each event
      * @throws KeyException if the requested index is no longer in the event history, or on overload
      */
-    static WatchBody start(LocalMember member, KeyRequest request, BooleanSupplier mayRead) {
-        MemoryBudget memory = member.node().memory();
+    static WatchBody start(V2Backend backend, KeyRequest request, BooleanSupplier mayRead) {
+        MemoryBudget memory = backend.memory();
         // The key and the path are both retained.
         long bytes = WATCHER_BYTES + 2L * Character.BYTES * request.path().length();
         if (!memory.connections().tryAcquire(bytes)) {
@@ -66,7 +66,7 @@ final class WatchBody implements StreamingBody {
         }
         Semaphore wakeups = new Semaphore(0);
         var result =
-                member.store()
+                backend.store()
                         .watch(
                                 request.path(),
                                 request.recursive(),

@@ -35,10 +35,10 @@ public final class JsonResponses {
     /** Few large responses are sent at a time, so that each has room for larger accounts. */
     private static final int MAX_LARGE_RESPONSES = 3;
 
-    private final LocalMember member;
+    private final V2Backend backend;
 
-    public JsonResponses(LocalMember member) {
-        this.member = member;
+    public JsonResponses(V2Backend backend) {
+        this.backend = backend;
     }
 
     public Response empty(int status) {
@@ -67,7 +67,7 @@ public final class JsonResponses {
         }
         if (small.isPresent()) return jsonLine(200, small.get());
         if (RawRequest.of(request).head().method().equals("HEAD")) return json(200, "");
-        MemoryPool pool = member.node().memory().responses();
+        MemoryPool pool = backend.memory().responses();
         LargeBody body =
                 LargeBody.reserve(pool, largeResponseBytes(pool))
                         .withContent(out -> writeChunks(content, out), () -> {});
@@ -108,7 +108,7 @@ public final class JsonResponses {
     }
 
     private Response.ResponseBuilder builder(int status) {
-        return Response.status(status).header(LocalMember.CLUSTER_ID_HEADER, member.clusterId());
+        return Response.status(status).header(V2Backend.CLUSTER_ID_HEADER, backend.clusterId());
     }
 
     /**

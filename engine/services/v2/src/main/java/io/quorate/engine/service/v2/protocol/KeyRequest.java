@@ -47,8 +47,8 @@ public record KeyRequest(
     public static final String PREFIX = "/v2/keys";
 
     /** Parses a request with the time and the limits of a member. */
-    public static KeyRequest of(V2RequestContext requestContext, LocalMember member) {
-        return of(requestContext, member.epochNanos(), member.node().maxRequestBytes());
+    public static KeyRequest of(V2RequestContext requestContext, V2Backend backend) {
+        return of(requestContext, backend.epochNanos(), backend.maxRequestBytes());
     }
 
     /**

@@ -1,5 +1,9 @@
 package io.quorate.engine.service.v2.protocol;
 
+import io.quorate.engine.service.pipeline.Credentials;
+import org.jspecify.annotations.Nullable;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.RawRequest;
@@ -20,7 +24,8 @@ public final class V2RequestContext {
 
     private final RawRequest request;
     private Optional<String> claimedUser = Optional.empty();
-    private boolean authenticated;
+    private @Nullable RequestContext context;
+ private boolean authenticated;
     private String error = "";
 
     public V2RequestContext(RawRequest request) {
@@ -28,12 +33,12 @@ public final class V2RequestContext {
     }
 
     /** Returns the instance that a resource shares with its filters. */
-    public static V2RequestContext of(ContainerRequestContext context) {
-        if (context.getProperty(PROPERTY_NAME) instanceof V2RequestContext existing) {
+    public static V2RequestContext of(ContainerRequestContext container) {
+        if (container.getProperty(PROPERTY_NAME) instanceof V2RequestContext existing) {
             return existing;
         }
-        V2RequestContext requestContext = new V2RequestContext(RawRequest.of(context));
-        context.setProperty(PROPERTY_NAME, requestContext);
+        V2RequestContext requestContext = new V2RequestContext(RawRequest.of(container));
+        container.setProperty(PROPERTY_NAME, requestContext);
         return requestContext;
     }
 
@@ -71,6 +76,13 @@ public final class V2RequestContext {
      */
     public String user() {
         return authenticated ? claimedUser.orElseThrow() : "";
+    }
+
+    /** Returns the pipeline's context. It gets no credentials, because the v2 API verifies its own. */
+    RequestContext enter(Pipeline pipeline) {
+        if (context == null) context = pipeline.begin(head().attributes(), Credentials.NONE);
+        context.setUser(user());
+        return context;
     }
 
     /** Records why the request failed, for the audit log. The message must not quote a value. */

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.TestMember;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
-import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.v2store.V2Command;
 
@@ -32,7 +34,7 @@ final class AccountStoreTest {
 
     private final TestMember member = new TestMember();
     private final AccountStore accounts =
-            new AccountStore(new LocalMember(member.node, InstantSource.system()));
+            new AccountStore(new V2Backend(member.node.api(), new Pipeline(member.node.api(), RequestPolicies.NONE), InstantSource.system()));
 
     @BeforeEach
     void createAccounts() {
@@ -68,7 +70,7 @@ final class AccountStoreTest {
     @Test
     void accountAboveSizeLimitCanShrinkButNotGrow() {
         String json = AccountJson.toJson(roleWithPatterns(20_000));
-        new LocalMember(member.node, InstantSource.system())
+        new V2Backend(member.node.api(), new Pipeline(member.node.api(), RequestPolicies.NONE), InstantSource.system())
                 .propose(
                         new V2Command.Set("/2/roles/big", json, false, 0, false, 1),
                         Caller.ANONYMOUS);

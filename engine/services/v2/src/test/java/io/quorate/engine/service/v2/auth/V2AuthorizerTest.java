@@ -32,7 +32,7 @@ class V2AuthorizerTest {
                         new AuthCommand.RoleAdd("root"),
                         new AuthCommand.UserGrantRole("root", "root"),
                         new AuthCommand.Enable())
-                .forEach(command -> member.node.propose(command).join());
+                .forEach(command -> member.node.kv().propose(command).join());
     }
 
     private int sendAndGetStatus(String request) {
@@ -121,7 +121,7 @@ class V2AuthorizerTest {
         enableV3Auth();
         assertV2AccountsGrantNothing();
 
-        member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        member.node.kv().propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
         assertEquals(200, sendAndGetStatus("GET@root:2 /v2/auth/users"));
     }
 
@@ -130,12 +130,12 @@ class V2AuthorizerTest {
         enableV3Auth();
         createV2Accounts("@root:r");
         // Enabling auth while it is already enabled must not deactivate existing accounts.
-        member.node.propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root()).join();
-        member.node.propose(new AuthCommand.Enable(), member.node.state().auth().root()).join();
+        member.node.kv().propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root()).join();
+        member.node.kv().propose(new AuthCommand.Enable(), member.node.state().auth().root()).join();
         assertEquals(200, sendAndGetStatus("GET@x:2 /v2/keys/"));
 
-        member.node.propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
-        member.node.propose(new AuthCommand.Enable()).join();
+        member.node.kv().propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        member.node.kv().propose(new AuthCommand.Enable()).join();
         assertV2AccountsGrantNothing();
     }
 

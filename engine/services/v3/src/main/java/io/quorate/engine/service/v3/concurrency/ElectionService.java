@@ -1,9 +1,13 @@
 package io.quorate.engine.service.v3.concurrency;
 
+import java.util.function.Function;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.state.watch.Watches;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.election.CampaignRequest;
 import io.quorate.api.proto.election.CampaignResponse;
@@ -15,12 +19,9 @@ import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.api.proto.election.ResignResponse;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
-import io.quorate.engine.service.v3.service.UnaryCalls;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
@@ -42,37 +43,51 @@ import java.util.Objects;
  * The Election service. The leader is the head of a {@link LockQueue}, and its proclaimed value is
  * the value of its key.
  */
-public final class ElectionService extends ElectionGrpc.ElectionImplBase {
+public final class ElectionService   {
     private static final String NOT_LEADER = "election: not leader";
 
-    private final Node node;
-    private final LockQueue lockQueue;
+        private final Function<RequestContext, LockQueue> queues;
+    private final Watches watches;
     private final Responses responses;
     private final ResponseStreamer streamer;
+    private final MemoryPool memory;
 
-    public ElectionService(
-            Node node, LockQueue lockQueue, Responses responses, ResponseStreamer streamer) {
-        this.node = node;
-        this.lockQueue = lockQueue;
+    /**
+ * Creates the service.
+ *
+ * @param memory the pool for the values that observers hold
+ */
+    public ElectionService(Function<RequestContext, LockQueue> queues, Watches watches, Responses responses, ResponseStreamer streamer, MemoryPool memory) {
+        this.queues = queues;
+        this.watches = watches;
         this.responses = responses;
         this.streamer = streamer;
+        this.memory = memory;
+    }
+
+    /** Returns the methods of this service. */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+
+        LockQueue.rpc(ElectionGrpc.getCampaignMethod(), CampaignRequest::getName).longLived().unary(this::campaign),
+        LockQueue.rpc(ElectionGrpc.getProclaimMethod(), request -> request.getLeader().getKey()).unary(this::proclaim),
+        LockQueue.rpc(ElectionGrpc.getResignMethod(), request -> request.getLeader().getKey()).unary(this::resign),
+        LockQueue.rpc(ElectionGrpc.getLeaderMethod(), LeaderRequest::getName).readOnly().largeUnary(this::currentLeader),
+        LockQueue.rpc(ElectionGrpc.getObserveMethod(), LeaderRequest::getName).readOnly().serverStreaming(Function.identity(), this::observe));
     }
 
     /** Joins an election and responds once the caller is elected. */
-    @Override
-    public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
-        LockQueue.respondWithUnknownOnError(
-                observer,
-                () -> {
+    private CampaignResponse campaign(CampaignRequest request, RequestContext context) {
+ LockQueue lockQueue = queues.apply(context);
                     byte[] value = ZeroCopyBytes.of(request.getValue());
                     LockQueue.Entry entry =
                             lockQueue.join(
                                     ZeroCopyBytes.of(request.getName()), request.getLease(), value);
                     if (!entry.hasRequestedValue()) {
-                        updateCandidateValue(entry, value);
+                        updateCandidateValue(lockQueue, entry, value);
                     }
                     if (!entry.isFirst()) {
-                        awaitElected(entry);
+                        awaitElected(lockQueue, entry);
                     }
                     return CampaignResponse.newBuilder()
                             .setHeader(responses.header(entry.revision()))
@@ -83,16 +98,15 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                             .setRev(entry.createRevision())
                                             .setLease(entry.lease()))
                             .build();
-                });
-    }
+                }
 
     /**
      * Updates the value of an entry that an earlier campaign with the same lease created. Removes
      * the entry if the update fails.
      */
-    private void updateCandidateValue(LockQueue.Entry entry, byte[] value) {
+    private static void updateCandidateValue(LockQueue lockQueue, LockQueue.Entry entry, byte[] value) {
         try {
-            proclaim(entry.entryKey(), entry.createRevision(), entry.lease(), value);
+            updateValue(lockQueue, entry.entryKey(), entry.createRevision(), entry.lease(), value);
         } catch (RuntimeException failure) {
             lockQueue.leave(entry, failure);
             throw failure;
@@ -104,7 +118,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
      * never elected. etcd reports success in that case, and the candidate's first proclaim then
      * fails.
      */
-    private void awaitElected(LockQueue.Entry entry) {
+    private static void awaitElected(LockQueue lockQueue, LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
             lockQueue.awaitHead(entry, wakeup);
         } catch (LockQueue.EntryLostException e) {
@@ -116,25 +130,20 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /** Updates the value of the leader's key. */
-    @Override
-    public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
-        LockQueue.respondWithUnknownOnError(
-                observer,
-                () -> {
+    private ProclaimResponse proclaim(ProclaimRequest request, RequestContext context) {
+ LockQueue lockQueue = queues.apply(context);
                     LeaderKey leader = leader(request.hasLeader(), request.getLeader());
                     long revision =
-                            proclaim(
-                                    ZeroCopyBytes.of(leader.getKey()),
+                            updateValue(lockQueue, ZeroCopyBytes.of(leader.getKey()),
                                     leader.getRev(),
                                     leader.getLease(),
                                     ZeroCopyBytes.of(request.getValue()));
                     return ProclaimResponse.newBuilder()
                             .setHeader(responses.header(revision))
                             .build();
-                });
-    }
+                }
 
-    private long proclaim(byte[] key, long createRevision, long lease, byte[] value) {
+    private static long updateValue(LockQueue lockQueue, byte[] key, long createRevision, long lease, byte[] value) {
         Result.Txn txnResult = lockQueue.updateValue(key, createRevision, lease, value);
         if (!txnResult.succeeded()) {
             throw LockQueue.unknownError(NOT_LEADER);
@@ -143,19 +152,15 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /** Gives up the leadership. */
-    @Override
-    public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
-        LockQueue.respondWithUnknownOnError(
-                observer,
-                () -> {
+    private ResignResponse resign(ResignRequest request, RequestContext context) {
+ LockQueue lockQueue = queues.apply(context);
                     LeaderKey leader = leader(request.hasLeader(), request.getLeader());
                     long revision =
                             lockQueue.leave(ZeroCopyBytes.of(leader.getKey()), leader.getRev());
                     return ResignResponse.newBuilder()
                             .setHeader(responses.header(revision))
                             .build();
-                });
-    }
+                }
 
     private static LeaderKey leader(boolean hasLeader, LeaderKey leader) {
         if (!hasLeader) {
@@ -165,18 +170,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /** Returns the key of the current leader. */
-    @Override
-    public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
+    private StreamedResponse currentLeader(LeaderRequest request, RequestContext context) {
         byte[] prefix = LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName()));
-        LockQueue.respondWithUnknownOnError(
-                observer,
-                () ->
-                        KvReader.retryIfPinLost(
-                                () -> lockQueue.deferHead(prefix),
-                                head -> streamLeader(head, observer)));
+        return KvReader.retryIfPinLost(() -> queues.apply(context).deferHead(prefix), head -> streamLeader(head, context));
     }
 
-    private StreamedResponse streamLeader(RangeResult head, StreamObserver<?> observer) {
+    private StreamedResponse streamLeader(RangeResult head, RequestContext context) {
         if (head.count() == 0) {
             throw LockQueue.unknownError("election: no leader");
         }
@@ -185,7 +184,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 LeaderResponse.KV_FIELD_NUMBER,
                 Objects.requireNonNull(head.deferred()),
                 scan -> {},
-                UnaryCalls.cancellationCheck(observer));
+                context::isCancelled);
     }
 
     private LeaderResponse leader(long revision, KeyValue kv) {
@@ -199,12 +198,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
      * Streams the current and all future leaders. Runs on its own thread, so that the call's thread
      * remains free for flow-control callbacks.
      */
-    @Override
-    public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
+    private void observe(LeaderRequest request, ServerCallStreamObserver<LeaderResponse> observer, RequestContext context) {
         var leaderObserver =
-                new LeaderObserver(
+                new LeaderObserver(queues.apply(context), 
                         LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())),
-                        (ServerCallStreamObserver<LeaderResponse>) observer);
+                        observer);
         leaderObserver.thread.start();
     }
 
@@ -217,15 +215,16 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         /** Small values are sent even if the pool is full. */
         private static final int MAX_UNCONDITIONAL_BYTES = 1024;
 
-        private final MemoryPool memory = node.memory().connections();
+        private final LockQueue lockQueue;
         private final byte[] prefix;
         private final ServerCallStreamObserver<LeaderResponse> observer;
         private final CancellableWait wakeup = new CancellableWait();
         private final Thread thread =
                 Thread.ofVirtual().name("observe").unstarted(Context.current().wrap(this));
 
-        LeaderObserver(byte[] prefix, ServerCallStreamObserver<LeaderResponse> observer) {
-            this.prefix = prefix;
+        LeaderObserver(LockQueue lockQueue, byte[] prefix, ServerCallStreamObserver<LeaderResponse> observer) {
+            this.lockQueue = lockQueue;
+ this.prefix = prefix;
             this.observer = observer;
             observer.setOnCancelHandler(this::awaitEnd);
             observer.setOnReadyHandler(wakeup::signal);
@@ -252,7 +251,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                     observeNextLeader();
                 }
             } catch (CancellableWait.SessionEndedException e) {
-                observer.onError(AuthInterceptor.SESSION_ENDED.asRuntimeException());
+                observer.onError(GrpcStatuses.SESSION_ENDED.asRuntimeException());
             } catch (RuntimeException failure) {
                 Status status = LockQueue.toStatus(failure);
                 if (status.getCode() != Status.Code.CANCELLED) {
@@ -294,7 +293,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         private @Nullable Leader sendFirstCandidate(long startRevision) {
             byte[] end = LockQueue.prefixEnd(prefix);
             KeyValue leader;
-            try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
+            try (WatchStream stream = watches.open(wakeup::signal)) {
                 stream.create(
                         0,
                         new WatchQuery(
@@ -317,7 +316,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
         /** Streams a leader's proclaimed values until its key is deleted. */
         private void streamProclaimedValues(byte[] key, long startRevision) {
-            try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
+            try (WatchStream stream = watches.open(wakeup::signal)) {
                 stream.create(0, WatchQuery.key(key, startRevision));
                 boolean isLeader = true;
                 while (isLeader) {

@@ -1,22 +1,25 @@
 package io.quorate.engine.service.v3.concurrency;
 
+import io.quorate.engine.service.pipeline.Access;
+import com.google.protobuf.ByteString;
+import java.util.function.Function;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Leases;
+import io.grpc.MethodDescriptor;
+import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Rpc;
+import io.quorate.engine.state.watch.Watches;
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.api.proto.RangeRequest.SortOrder;
 import io.quorate.api.proto.RangeRequest.SortTarget;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.service.v3.service.UnaryCalls;
-import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.command.Result;
-import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeQuery;
@@ -32,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Supplier;
 
 /**
  * FIFO wait queue for locks and elections: the keys under a prefix, ordered by create revision.
@@ -47,17 +49,22 @@ public final class LockQueue {
     private static final byte[] EMPTY = {};
     private static final long DEFAULT_LEASE_TTL_SECONDS = 60;
 
-    private final Node node;
-    private final AuthInterceptor authenticator;
+        private final Kv kv;
+    private final Leases leases;
+    private final Watches watches;
     private final int maxTxnOps;
+    private final RequestContext context;
 
-    public LockQueue(Node node, AuthInterceptor authenticator, int maxTxnOps) {
-        this.node = node;
-        this.authenticator = authenticator;
+    /** Creates the view of one request, which reads and writes with the permissions of its caller. */
+    public LockQueue(Kv kv, Leases leases, Watches watches, int maxTxnOps, RequestContext context) {
+        this.kv = kv;
+        this.leases = leases;
+        this.watches = watches;
         this.maxTxnOps = maxTxnOps;
+        this.context = context;
     }
 
-    /**
+/**
      * An entry in the queue.
      *
      * @param entryKey {@code <prefix>/<hexadecimal lease ID>}
@@ -118,13 +125,10 @@ public final class LockQueue {
     }
 
     private long grantSessionLease() {
-        Caller caller = authenticator.linearizableCaller();
-        authenticator.authState().requireUser(caller);
-        return ((Result.LeaseGrant)
-                        CallTrace.propose(
-                                node, node.newLeaseGrant(0, DEFAULT_LEASE_TTL_SECONDS), caller))
-                .id();
-    }
+        context.require(Access.USER_LINEARIZABLE);
+        Command grant = leases.newGrant(0, DEFAULT_LEASE_TTL_SECONDS);
+        return ((Result.LeaseGrant) context.propose(grant, context.authorizedCaller())).id();
+}
 
     /**
      * Waits until an entry is at the head of the queue.
@@ -150,13 +154,10 @@ public final class LockQueue {
     private record Position(long revision, byte @Nullable [] predecessorKey) {}
 
     private Position readPosition(Entry entry) {
-        CallTrace.awaitReadBarrier(node);
+        context.awaitReadIndex();
         Command.Txn query = positionQuery(entry);
-        Caller caller = authenticator.currentCaller();
-        node.state().requirePermission(caller, query);
-        Result.Txn result = node.state().kv().txn(query);
-        authenticator.authState().requireCurrentRevision(caller);
-        List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
+        Result.Txn result = context.read(query, () -> kv.reader().txn(query));
+List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
         if (ownKeys.isEmpty() || ownKeys.getFirst().createRevision() != entry.createRevision) {
             throw new EntryLostException();
         }
@@ -180,7 +181,7 @@ public final class LockQueue {
     }
 
     private void awaitAnyDeletion(List<byte[]> keys, long startRevision, CancellableWait wakeup) {
-        try (WatchStream stream = node.state().watches().open(wakeup::signal)) {
+        try (WatchStream stream = watches.open(wakeup::signal)) {
             for (byte[] key : keys) {
                 stream.create(
                         0,
@@ -257,42 +258,35 @@ public final class LockQueue {
 
     /** Deletes a key, even if it belongs to another client. */
     Result.DeleteRange delete(byte[] key) {
-        var delete = new Command.DeleteRange(key, EMPTY);
-        RequestValidator.check(delete);
-        return (Result.DeleteRange) CallTrace.propose(node, delete, authenticator.currentCaller());
+        var delete = ProposalValidator.validate(new Command.DeleteRange(key, EMPTY));
+        return (Result.DeleteRange) context.propose( delete, context.authenticate());
     }
 
     /** Returns the key at the head of the queue, if any, with a linearizable read. */
     RangeResult readHead(byte[] prefix) {
         return KvReader.retryIfPinLost(
-                () -> deferHead(prefix), head -> node.state().kv().load(head, () -> false));
+                () -> deferHead(prefix), head -> kv.reader().load(head, () -> false));
     }
 
     /** Like {@link #readHead}, but the key-value is deferred. */
     RangeResult deferHead(byte[] prefix) {
-        CallTrace.awaitReadBarrier(node);
+        context.awaitReadIndex();
         RangeQuery headQuery = headQuery(prefix);
-        Caller caller = authenticator.currentCaller();
-        authenticator.authState().requireRead(caller, headQuery);
-        RangeResult headResult =
-                node.state().kv().range(headQuery, /* inlineBytes= */ 1, () -> false);
-        authenticator.authState().requireCurrentRevision(caller);
-        return headResult;
-    }
+        return context.read(headQuery, () -> kv.reader().range(headQuery, /* inlineBytes= */ 1, () -> false));
+}
 
     /** Limits a wait to the session of the current caller, if that is an external user. */
     void limitToSession(CancellableWait wakeup) {
-        authenticator
-                .remainingSession(authenticator.currentCaller())
+        context.remainingSession(context.authenticate())
                 .ifPresent(wakeup::limitToSession);
     }
 
     private Result.Txn proposeTxn(Command.Txn txn) {
-        RequestValidator.check(txn, maxTxnOps);
-        RevisionPins.Pin pin = node.state().kv().pinReadableRevisions();
+        var valid = ProposalValidator.validate(txn, maxTxnOps);
+        RevisionPins.Pin pin = kv.reader().pinReadableRevisions();
         try (pin) {
-            Result result = CallTrace.propose(node, txn, authenticator.currentCaller());
-            return (Result.Txn) node.state().kv().load(result);
+            Result result = context.propose(valid, context.authenticate());
+            return (Result.Txn) kv.reader().load(result);
         }
     }
 
@@ -351,21 +345,15 @@ public final class LockQueue {
     }
 
     /**
-     * Responds to a call, reporting errors other than overload, {@code INTERNAL} and {@code
-     * CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd, where the
-     * Lock and Election services are clients of the KV and Lease services and do not preserve the
-     * status code.
+     * Declares a method of the Lock or Election service. Its permissions are those of the keys that
+     * it reads and writes. It reports errors other than overload, {@code INTERNAL} and {@code
+     * CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd, where these
+     * services are clients of the KV and Lease services and do not preserve the status code.
+     *
+     * @param auditedKey returns the name or the key that a request refers to
      */
-    static void respondWithUnknownOnError(StreamObserver<?> observer, Supplier<?> handler) {
-        UnaryCalls.respondOrStream(
-                observer,
-                () -> {
-                    try {
-                        return handler.get();
-                    } catch (RuntimeException failure) {
-                        throw toStatus(failure).asRuntimeException();
-                    }
-                });
+    static <ReqT, RespT> Rpc<ReqT, RespT> rpc(MethodDescriptor<ReqT, RespT> method, Function<ReqT, ByteString> auditedKey) {
+        return Rpc.of(method).access(Access.CHECKED_BY_HANDLER).audit((request, targets) -> targets.addKey(auditedKey.apply(request))).mapErrors(LockQueue::toStatus);
     }
 
     static Status toStatus(RuntimeException failure) {

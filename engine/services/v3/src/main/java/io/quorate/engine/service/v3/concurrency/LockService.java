@@ -1,6 +1,9 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import io.grpc.stub.StreamObserver;
+import java.util.function.Function;
+import java.util.List;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.LockResponse;
@@ -13,37 +16,41 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
  * The Lock service. A lock is held while its key exists with its original create revision. That
  * revision is a fencing token: a transaction that compares it fails once the lock is lost.
  */
-public final class LockService extends LockGrpc.LockImplBase {
+public final class LockService   {
     private static final byte[] NO_VALUE = {};
 
-    private final LockQueue lockQueue;
+        private final Function<RequestContext, LockQueue> queues;
     private final Responses responses;
 
-    public LockService(LockQueue lockQueue, Responses responses) {
-        this.lockQueue = lockQueue;
+    public LockService(Function<RequestContext, LockQueue> queues, Responses responses) {
+        this.queues = queues;
         this.responses = responses;
     }
 
-    @Override
-    public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
-        LockQueue.respondWithUnknownOnError(
-                observer,
-                () -> {
+    /** Returns the methods of this service. */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+
+        LockQueue.rpc(LockGrpc.getLockMethod(), LockRequest::getName).longLived().unary(this::lock),
+        LockQueue.rpc(LockGrpc.getUnlockMethod(), UnlockRequest::getKey).unary(this::unlock));
+    }
+
+    private LockResponse lock(LockRequest request, RequestContext context) {
+ LockQueue lockQueue = queues.apply(context);
                     LockQueue.Entry entry =
                             lockQueue.join(
                                     ZeroCopyBytes.of(request.getName()),
                                     request.getLease(),
                                     NO_VALUE);
-                    long revision = entry.isFirst() ? entry.revision() : awaitLock(entry);
+                    long revision = entry.isFirst() ? entry.revision() : awaitLock(lockQueue, entry);
                     return LockResponse.newBuilder()
                             .setHeader(responses.header(revision))
                             .setKey(ZeroCopyBytes.of(entry.entryKey()))
                             .build();
-                });
-    }
+                }
 
     /** Waits until all earlier keys are deleted, or until this key's lease ends. */
-    private long awaitLock(LockQueue.Entry entry) {
+    private static long awaitLock(LockQueue lockQueue, LockQueue.Entry entry) {
         try (CancellableWait wakeup = new CancellableWait()) {
             return lockQueue.awaitHead(entry, wakeup);
         } catch (LockQueue.EntryLostException e) {
@@ -55,15 +62,11 @@ public final class LockService extends LockGrpc.LockImplBase {
     }
 
     /** Deletes the key that holds the lock. */
-    @Override
-    public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
-        LockQueue.respondWithUnknownOnError(
-                observer,
-                () -> {
+    private UnlockResponse unlock(UnlockRequest request, RequestContext context) {
+ LockQueue lockQueue = queues.apply(context);
                     long revision = lockQueue.delete(ZeroCopyBytes.of(request.getKey())).revision();
                     return UnlockResponse.newBuilder()
                             .setHeader(responses.header(revision))
                             .build();
-                });
-    }
+                }
 }

@@ -8,17 +8,17 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.engine.node.Node;
+import io.quorate.engine.node.Cluster;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 
 /** Converts state machine results to protobuf responses. They must have no deferred ranges. */
 public final class Responses {
-    private final Node node;
+    private final Cluster cluster;
 
-    public Responses(Node node) {
-        this.node = node;
+    public Responses(Cluster cluster) {
+        this.cluster = cluster;
     }
 
     /**
@@ -26,9 +26,9 @@ public final class Responses {
      */
     public ResponseHeader header(long revision) {
         return ResponseHeader.newBuilder()
-                .setClusterId(node.clusterId())
-                .setMemberId(node.memberId())
-                .setRaftTerm(node.term())
+                .setClusterId(cluster.clusterId())
+                .setMemberId(cluster.memberId())
+                .setRaftTerm(cluster.term())
                 .setRevision(revision)
                 .build();
     }

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.response;
 
+import io.quorate.engine.node.Kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
@@ -12,7 +13,6 @@ import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.RangeStream;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.EtcdError;
@@ -50,7 +50,7 @@ public final class ResponseStreamer {
 
     private static final Duration LIST_TIMEOUT = Duration.ofSeconds(30);
 
-    private final StateReader state;
+    private final Kv kv;
     private final Responses responses;
     private final RangeBuffers buffers;
     private final MemoryPool lists;
@@ -61,8 +61,8 @@ public final class ResponseStreamer {
      * @param share the responses share of the memory budget
      */
     public ResponseStreamer(
-            StateReader state, Responses responses, MemoryPool share, LongSupplier nanoClock) {
-        this.state = state;
+            Kv kv, Responses responses, MemoryPool share, LongSupplier nanoClock) {
+        this.kv = kv;
         this.responses = responses;
         this.buffers = new RangeBuffers(share, nanoClock);
         this.lists = share.partition(share.capacityBytes() / 16);
@@ -141,14 +141,15 @@ public final class ResponseStreamer {
     /**
      * Streams a {@code LeaseLeasesResponse}; see {@link #inMemory}.
      *
+     * @param count the approximate number of leases
      * @param ids called once the memory has been reserved
      */
-    public StreamedResponse leases(Supplier<List<Long>> ids) {
-        long revision = state.revision();
+    public StreamedResponse leases(int count, Supplier<List<Long>> ids) {
+        long revision = kv.revision();
         var fields = LeaseLeasesResponse.newBuilder().setHeader(responses.header(revision)).build();
         return inMemory(
                 revision,
-                state.leases().count() * BYTES_PER_LISTED_LEASE,
+                count * BYTES_PER_LISTED_LEASE,
                 () -> fields.toByteString().concat(encodeLeases(ids.get())));
     }
 
@@ -200,7 +201,7 @@ public final class ResponseStreamer {
             long pinnedRevision,
             BooleanSupplier isCanceled,
             Function<ResponseEncoder, Encoding> encode) {
-        PinnedReader reader = state.kv().openReader(pinnedRevision, isCanceled);
+        PinnedReader reader = kv.reader().openReader(pinnedRevision, isCanceled);
         try {
             Encoding encoding = encode.apply(new ResponseEncoder(reader, buffers, new FairYield()));
             return new StreamedResponse(headerRevision, encoding, buffers, reader::close);

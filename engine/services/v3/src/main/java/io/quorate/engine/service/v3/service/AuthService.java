@@ -1,8 +1,15 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.node.Auth;
+import io.quorate.engine.node.Kv;
+import java.util.List;
+import io.grpc.MethodDescriptor;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import com.google.protobuf.MessageLite;
 
-import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthDisableResponse;
@@ -41,13 +48,9 @@ import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuditContext;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
-import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
@@ -62,81 +65,77 @@ import java.util.function.Function;
  * The Auth service. Every request becomes an {@link AuthCommand}, which is authorized when it is
  * applied. Passwords are hashed here, so the Raft log never contains them in plain text.
  */
-public final class AuthService extends AuthGrpc.AuthImplBase {
+public final class AuthService   {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
     /** The heap size of a name or a permission in a response, excluding its bytes. */
     private static final long ELEMENT_OVERHEAD_BYTES = 128;
 
-    private final Node node;
-    private final AuthInterceptor authenticator;
+    private final Auth auth;
+ private final Kv kv;
     private final Passwords passwords;
     private final Responses responses;
     private final ResponseStreamer streamer;
 
     public AuthService(
-            Node node,
-            AuthInterceptor authenticator,
+            Auth auth, Kv kv,
             Passwords passwords,
             Responses responses,
             ResponseStreamer streamer) {
-        this.node = node;
-        this.authenticator = authenticator;
+        this.auth = auth;
+ this.kv = kv;
         this.passwords = passwords;
         this.responses = responses;
         this.streamer = streamer;
     }
 
-    @Override
-    public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.Enable(),
-                header -> AuthEnableResponse.newBuilder().setHeader(header).build());
+        /** Returns the methods of this service. */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+proposed(AuthGrpc.getAuthEnableMethod()).unary(this::authEnable),
+proposed(AuthGrpc.getAuthDisableMethod()).unary(this::authDisable),
+proposed(AuthGrpc.getAuthStatusMethod()).readOnly().unary(this::authStatus),
+Rpc.of(AuthGrpc.getAuthenticateMethod()).access(Access.PUBLIC).audit((request, targets) -> targets.add("user", request.getName())).unary(this::authenticate),
+proposed(AuthGrpc.getUserAddMethod()).audit((request, targets) -> targets.add("user", request.getName())).unary(this::userAdd),
+proposed(AuthGrpc.getUserGetMethod()).readOnly().audit((request, targets) -> targets.add("user", request.getName())).largeUnary(this::userGet),
+proposed(AuthGrpc.getUserListMethod()).readOnly().largeUnary(this::userList),
+proposed(AuthGrpc.getUserDeleteMethod()).audit((request, targets) -> targets.add("user", request.getName())).unary(this::userDelete),
+proposed(AuthGrpc.getUserChangePasswordMethod()).audit((request, targets) -> targets.add("user", request.getName())).unary(this::userChangePassword),
+proposed(AuthGrpc.getUserGrantRoleMethod()).audit((request, targets) -> targets.add("user", request.getUser()).add("role", request.getRole())).unary(this::userGrantRole),
+proposed(AuthGrpc.getUserRevokeRoleMethod()).audit((request, targets) -> targets.add("user", request.getName()).add("role", request.getRole())).unary(this::userRevokeRole),
+proposed(AuthGrpc.getRoleAddMethod()).audit((request, targets) -> targets.add("role", request.getName())).unary(this::roleAdd),
+proposed(AuthGrpc.getRoleGetMethod()).readOnly().audit((request, targets) -> targets.add("role", request.getRole())).largeUnary(this::roleGet),
+proposed(AuthGrpc.getRoleListMethod()).readOnly().largeUnary(this::roleList),
+proposed(AuthGrpc.getRoleDeleteMethod()).audit((request, targets) -> targets.add("role", request.getRole())).unary(this::roleDelete),
+proposed(AuthGrpc.getRoleGrantPermissionMethod()).audit((request, targets) -> targets.add("role", request.getName()).addKeyRange(request.getPerm().getKey(), request.getPerm().getRangeEnd())).unary(this::roleGrantPermission),
+proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> targets.add("role", request.getRole()).addKeyRange(request.getKey(), request.getRangeEnd())).unary(this::roleRevokePermission));
     }
 
-    @Override
-    public void authDisable(
-            AuthDisableRequest request, StreamObserver<AuthDisableResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.Disable(),
-                header -> AuthDisableResponse.newBuilder().setHeader(header).build());
+    /** Declares a method that the apply loop authorizes; see {@code CommandAuthorizer}. */
+    private static <ReqT, RespT> Rpc<ReqT, RespT> proposed(MethodDescriptor<ReqT, RespT> method) {
+        return Rpc.of(method).access(Access.CHECKED_BY_HANDLER);
     }
 
     /** Reports whether auth is enabled. Requires no authentication. */
-    @Override
-    public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    var status = (Result.AuthStatus) propose(new AuthCommand.Status());
-                    return AuthStatusResponse.newBuilder()
-                            .setHeader(responses.header(status.revision()))
-                            .setEnabled(status.enabled())
-                            .setAuthRevision(status.authRevision())
-                            .build();
-                });
+    private AuthStatusResponse authStatus(AuthStatusRequest request, RequestContext context) {
+        var status = (Result.AuthStatus) propose(new AuthCommand.Status(), context);
+        return AuthStatusResponse.newBuilder().setHeader(responses.header(status.revision())).setEnabled(status.enabled()).setAuthRevision(status.authRevision()).build();
     }
 
     /** Verifies a user name and password, and returns a token. */
-    @Override
-    public void authenticate(
-            AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
-        UnaryCalls.respond(observer, () -> authenticate(request.getName(), request.getPassword()));
-    }
-
-    private AuthenticateResponse authenticate(String user, String password) {
-        node.authentication().runAndRecordSyncPoint(node::readBarrier).join();
-        if (node.authentication().isDelegated(user)) return authenticateExternal(user, password);
+    private AuthenticateResponse authenticate(AuthenticateRequest request, RequestContext context) {
+ String user = request.getName();
+ String password = request.getPassword();
+        auth.tokens().runAndRecordSyncPoint(kv::readBarrier).join();
+        if (auth.tokens().isDelegated(user)) return authenticateExternal(user, password, context);
         while (true) {
-            AuthState verifiedAuthState = authenticator.authState();
+            AuthState verifiedAuthState = auth.state();
             verifyPassword(verifiedAuthState, user, password);
-            AuthCommand.Authenticate command = node.authentication().newLoginCommand(user);
-            var result = (Result.Authenticated) CallTrace.propose(node, command, Caller.ANONYMOUS);
-            String token = node.authentication().issueToken(command, result);
+            AuthCommand.Authenticate command = auth.tokens().newLoginCommand(user);
+            var result = (Result.Authenticated) context.propose( command, Caller.ANONYMOUS);
+            String token = auth.tokens().issueToken(command, result);
             // The password may have changed while it was being verified.
-            if (verifiedAuthState.revision() == authenticator.authState().revision()) {
+            if (verifiedAuthState.revision() == auth.state().revision()) {
                 return AuthenticateResponse.newBuilder()
                         .setHeader(responses.header(result.revision()))
                         .setToken(token)
@@ -146,20 +145,20 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         }
     }
 
-    private AuthenticateResponse authenticateExternal(String user, String password) {
+    private AuthenticateResponse authenticateExternal(String user, String password, RequestContext context) {
         AuthCommand.ExternalLogin login =
-                node.authentication().newExternalLoginCommand(user, password).join();
-        AuditContext.recordUser(login.user());
-        var result = (Result.Authenticated) CallTrace.propose(node, login, Caller.ANONYMOUS);
+                auth.tokens().newExternalLoginCommand(user, password).join();
+        context.setUser(login.user());
+        var result = (Result.Authenticated) context.propose( login, Caller.ANONYMOUS);
         return AuthenticateResponse.newBuilder()
                 .setHeader(responses.header(result.revision()))
-                .setToken(node.authentication().issueExternalToken(login, result))
+                .setToken(auth.tokens().issueExternalToken(login, result))
                 .build();
     }
 
-    private void verifyPassword(AuthState auth, String user, String password) {
+    private void verifyPassword(AuthState users, String user, String password) {
         try {
-            if (!passwords.matches(password, auth.passwordHash(user))) {
+            if (!passwords.matches(password, users.passwordHash(user))) {
                 throw EtcdError.AUTH_FAILED.exception();
             }
         } catch (EtcdException e) {
@@ -174,187 +173,93 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     /** Adds a user. An empty password is a valid password. */
-    @Override
-    public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    boolean noPassword = request.getOptions().getNoPassword();
-                    String hash = noPassword ? "" : passwords.hash(request.getPassword());
-                    ResponseHeader header =
-                            proposeUpdate(
-                                    new AuthCommand.UserAdd(request.getName(), hash, noPassword));
-                    return AuthUserAddResponse.newBuilder().setHeader(header).build();
-                });
+    private AuthUserAddResponse userAdd(AuthUserAddRequest request, RequestContext context) {
+        boolean noPassword = request.getOptions().getNoPassword();
+        String hash = noPassword ? "" : passwords.hash(request.getPassword());
+        var add = new AuthCommand.UserAdd(request.getName(), hash, noPassword);
+        return AuthUserAddResponse.newBuilder().setHeader(update(add, context)).build();
+    }
+
+    private AuthUserChangePasswordResponse userChangePassword(AuthUserChangePasswordRequest request, RequestContext context) {
+        String password = request.getPassword();
+        String hash = password.isEmpty() ? request.getHashedPassword() : passwords.hash(password);
+        var change = new AuthCommand.UserChangePassword(request.getName(), hash);
+        return AuthUserChangePasswordResponse.newBuilder().setHeader(update(change, context)).build();
     }
 
     /** Returns the roles of a user. */
-    @Override
-    public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> observer) {
-        UnaryCalls.respondOrStream(
-                observer,
-                () -> {
-                    var userRoles = (Result.Names) propose(new AuthCommand.UserGet(request));
-                    return stream(
-                            userRoles,
-                            header ->
-                                    AuthUserGetResponse.newBuilder()
-                                            .setHeader(header)
-                                            .addAllRoles(userRoles.names())
-                                            .build());
-                });
+    private StreamedResponse userGet(AuthUserGetRequest request, RequestContext context) {
+        var roles = (Result.Names) propose(new AuthCommand.UserGet(request), context);
+        return stream(roles, header -> AuthUserGetResponse.newBuilder().setHeader(header).addAllRoles(roles.names()).build());
     }
 
-    /** Lists the users. */
-    @Override
-    public void userList(
-            AuthUserListRequest request, StreamObserver<AuthUserListResponse> observer) {
-        UnaryCalls.respondOrStream(
-                observer,
-                () -> {
-                    var users = (Result.Names) propose(new AuthCommand.UserList());
-                    return stream(
-                            users,
-                            header ->
-                                    AuthUserListResponse.newBuilder()
-                                            .setHeader(header)
-                                            .addAllUsers(users.names())
-                                            .build());
-                });
-    }
-
-    @Override
-    public void userDelete(
-            AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.UserDelete(request),
-                header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
-    }
-
-    /** Changes the password of a user. */
-    @Override
-    public void userChangePassword(
-            AuthUserChangePasswordRequest request,
-            StreamObserver<AuthUserChangePasswordResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    String password = request.getPassword();
-                    String hash =
-                            password.isEmpty()
-                                    ? request.getHashedPassword()
-                                    : passwords.hash(password);
-                    ResponseHeader header =
-                            proposeUpdate(
-                                    new AuthCommand.UserChangePassword(request.getName(), hash));
-                    return AuthUserChangePasswordResponse.newBuilder().setHeader(header).build();
-                });
-    }
-
-    @Override
-    public void userGrantRole(
-            AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.UserGrantRole(request),
-                header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
-    }
-
-    @Override
-    public void userRevokeRole(
-            AuthUserRevokeRoleRequest request,
-            StreamObserver<AuthUserRevokeRoleResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.UserRevokeRole(request),
-                header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
-    }
-
-    @Override
-    public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.RoleAdd(request),
-                header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
+    private StreamedResponse userList(AuthUserListRequest request, RequestContext context) {
+        var users = (Result.Names) propose(new AuthCommand.UserList(), context);
+        return stream(users, header -> AuthUserListResponse.newBuilder().setHeader(header).addAllUsers(users.names()).build());
     }
 
     /** Returns the permissions of a role. */
-    @Override
-    public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> observer) {
-        UnaryCalls.respondOrStream(
-                observer,
-                () -> {
-                    var rolePermissions =
-                            (Result.Permissions) propose(new AuthCommand.RoleGet(request));
-                    return stream(rolePermissions);
-                });
+    private StreamedResponse roleGet(AuthRoleGetRequest request, RequestContext context) {
+        return stream((Result.Permissions) propose(new AuthCommand.RoleGet(request), context));
     }
 
-    /** Lists the roles. */
-    @Override
-    public void roleList(
-            AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> observer) {
-        UnaryCalls.respondOrStream(
-                observer,
-                () -> {
-                    var roles = (Result.Names) propose(new AuthCommand.RoleList());
-                    return stream(
-                            roles,
-                            header ->
-                                    AuthRoleListResponse.newBuilder()
-                                            .setHeader(header)
-                                            .addAllRoles(roles.names())
-                                            .build());
-                });
+    private StreamedResponse roleList(AuthRoleListRequest request, RequestContext context) {
+        var roles = (Result.Names) propose(new AuthCommand.RoleList(), context);
+        return stream(roles, header -> AuthRoleListResponse.newBuilder().setHeader(header).addAllRoles(roles.names()).build());
     }
 
-    @Override
-    public void roleDelete(
-            AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.RoleDelete(request),
-                header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
+    private AuthEnableResponse authEnable(AuthEnableRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.Enable(), context);
+        return AuthEnableResponse.newBuilder().setHeader(header).build();
     }
 
-    /** Grants a role a permission on a key range. */
-    @Override
-    public void roleGrantPermission(
-            AuthRoleGrantPermissionRequest request,
-            StreamObserver<AuthRoleGrantPermissionResponse> observer) {
-
-        proposeUpdate(
-                observer,
-                new AuthCommand.RoleGrantPermission(request),
-                header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
+    private AuthDisableResponse authDisable(AuthDisableRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.Disable(), context);
+        return AuthDisableResponse.newBuilder().setHeader(header).build();
     }
 
-    /** Revokes a role's permission on a key range. */
-    @Override
-    public void roleRevokePermission(
-            AuthRoleRevokePermissionRequest request,
-            StreamObserver<AuthRoleRevokePermissionResponse> observer) {
-        proposeUpdate(
-                observer,
-                new AuthCommand.RoleRevokePermission(request),
-                header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
+    private AuthUserDeleteResponse userDelete(AuthUserDeleteRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.UserDelete(request), context);
+        return AuthUserDeleteResponse.newBuilder().setHeader(header).build();
     }
 
-    private <RespT> void proposeUpdate(
-            StreamObserver<RespT> observer,
-            AuthCommand command,
-            Function<ResponseHeader, RespT> toResponse) {
-        UnaryCalls.respond(observer, () -> toResponse.apply(proposeUpdate(command)));
+    private AuthUserGrantRoleResponse userGrantRole(AuthUserGrantRoleRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.UserGrantRole(request), context);
+        return AuthUserGrantRoleResponse.newBuilder().setHeader(header).build();
+    }
+
+    private AuthUserRevokeRoleResponse userRevokeRole(AuthUserRevokeRoleRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.UserRevokeRole(request), context);
+        return AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build();
+    }
+
+    private AuthRoleAddResponse roleAdd(AuthRoleAddRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.RoleAdd(request), context);
+        return AuthRoleAddResponse.newBuilder().setHeader(header).build();
+    }
+
+    private AuthRoleDeleteResponse roleDelete(AuthRoleDeleteRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.RoleDelete(request), context);
+        return AuthRoleDeleteResponse.newBuilder().setHeader(header).build();
+    }
+
+    private AuthRoleGrantPermissionResponse roleGrantPermission(AuthRoleGrantPermissionRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.RoleGrantPermission(request), context);
+        return AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build();
+    }
+
+    private AuthRoleRevokePermissionResponse roleRevokePermission(AuthRoleRevokePermissionRequest request, RequestContext context) {
+        ResponseHeader header = update(new AuthCommand.RoleRevokePermission(request), context);
+        return AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build();
     }
 
     /** Proposes a command whose response consists only of a header. */
-    private ResponseHeader proposeUpdate(AuthCommand command) {
-        return responses.header(propose(command).revision());
+    private ResponseHeader update(AuthCommand command, RequestContext context) {
+        return responses.header(propose(command, context).revision());
     }
 
-    private Result propose(AuthCommand command) {
-        return CallTrace.propose(node, command, authenticator.linearizableCaller());
+    private static Result propose(AuthCommand command, RequestContext context) {
+        return context.propose(command, context.authenticateLinearizably());
     }
 
     private StreamedResponse stream(

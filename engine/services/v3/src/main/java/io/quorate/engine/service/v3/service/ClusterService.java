@@ -1,6 +1,10 @@
 package io.quorate.engine.service.v3.service;
 
-import io.grpc.stub.StreamObserver;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.Member;
@@ -15,11 +19,8 @@ import io.quorate.api.proto.MemberRemoveResponse;
 import io.quorate.api.proto.MemberUpdateRequest;
 import io.quorate.api.proto.MemberUpdateResponse;
 import io.quorate.api.proto.ResponseHeader;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
@@ -28,15 +29,14 @@ import java.time.InstantSource;
 import java.util.List;
 
 /** The Cluster service, which lists and reconfigures the members. */
-public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+public final class ClusterService   {
     /**
      * Response headers of this service have no revision, because membership is independent of the
      * key space.
      */
     private static final long NO_REVISION = 0;
 
-    private final Node node;
-    private final AuthInterceptor authenticator;
+    private final Cluster cluster;
     private final Responses responses;
     private final InstantSource clock;
 
@@ -47,101 +47,61 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
      *     URLs
      */
     public ClusterService(
-            Node node, AuthInterceptor authenticator, Responses responses, InstantSource clock) {
-        this.node = node;
-        this.authenticator = authenticator;
+            Cluster cluster, Responses responses, InstantSource clock) {
+        this.cluster = cluster;
         this.responses = responses;
         this.clock = clock;
     }
 
-    /** Adds a voting member or a learner. */
-    @Override
-    public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    List<String> urls = validatedUrls(request.getPeerURLsList());
-                    long id = MemberIds.joiningMemberId(urls, clock.instant().getEpochSecond());
-                    var newMember =
-                            new io.quorate.engine.state.model.Member(
-                                    id, "", urls, List.of(), request.getIsLearner());
-                    authenticator.requireRootToPropose();
-                    node.reconfigure(new Command.MemberAdd(newMember)).join();
-                    return MemberAddResponse.newBuilder()
-                            .setHeader(header())
-                            .setMember(toProto(newMember))
-                            .addAllMembers(members())
-                            .build();
-                });
+        /** Returns the methods of this service. */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+
+                Rpc.of(ClusterGrpc.getMemberAddMethod()).access(Access.ROOT_LINEARIZABLE).auditResponse((response, targets) -> targets.addMember(response.getMember().getID())).unary(this::validateAdd, this::add),
+                Rpc.of(ClusterGrpc.getMemberRemoveMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getID())).unary(this::remove),
+                Rpc.of(ClusterGrpc.getMemberUpdateMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getID())).unary(ClusterService::validateUpdate, this::update),
+                Rpc.of(ClusterGrpc.getMemberPromoteMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getID())).unary(this::promote),
+                Rpc.of(ClusterGrpc.getMemberListMethod()).access(Access.CHECKED_BY_HANDLER).readOnly().unary(this::list));
     }
 
-    /** Removes a member. */
-    @Override
-    public void memberRemove(
-            MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireRootToPropose();
-                    node.reconfigure(new Command.MemberRemove(request.getID())).join();
-                    return MemberRemoveResponse.newBuilder()
-                            .setHeader(header())
-                            .addAllMembers(members())
-                            .build();
-                });
+    private Command.MemberAdd validateAdd(MemberAddRequest request) {
+        List<String> urls = validatedUrls(request.getPeerURLsList());
+        long id = MemberIds.joiningMemberId(urls, clock.instant().getEpochSecond());
+        return new Command.MemberAdd(new io.quorate.engine.state.model.Member(id, "", urls, List.of(), request.getIsLearner()));
+    }
+
+    /** Adds a voting member or a learner. */
+    private MemberAddResponse add(Command.MemberAdd add, RequestContext context) {
+        cluster.reconfigure(add).join();
+        return MemberAddResponse.newBuilder().setHeader(header()).setMember(toProto(add.member())).addAllMembers(members()).build();
+    }
+
+    private MemberRemoveResponse remove(MemberRemoveRequest request, RequestContext context) {
+        cluster.reconfigure(new Command.MemberRemove(request.getID())).join();
+        return MemberRemoveResponse.newBuilder().setHeader(header()).addAllMembers(members()).build();
+    }
+
+    private static Command.MemberUpdate validateUpdate(MemberUpdateRequest request) {
+        return new Command.MemberUpdate(request.getID(), validatedUrls(request.getPeerURLsList()));
     }
 
     /** Changes the peer URLs of a member. */
-    @Override
-    public void memberUpdate(
-            MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    List<String> urls = validatedUrls(request.getPeerURLsList());
-                    authenticator.requireRootToPropose();
-                    node.reconfigure(new Command.MemberUpdate(request.getID(), urls)).join();
-                    return MemberUpdateResponse.newBuilder()
-                            .setHeader(header())
-                            .addAllMembers(members())
-                            .build();
-                });
+    private MemberUpdateResponse update(Command.MemberUpdate update, RequestContext context) {
+        cluster.reconfigure(update).join();
+        return MemberUpdateResponse.newBuilder().setHeader(header()).addAllMembers(members()).build();
     }
 
     /** Promotes a learner that has nearly caught up with the leader's log. */
-    @Override
-    public void memberPromote(
-            MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireRootToPropose();
-                    node.reconfigure(
-                                    new Command.MemberPromote(request.getID()),
-                                    authenticator.token())
-                            .join();
-                    return MemberPromoteResponse.newBuilder()
-                            .setHeader(header())
-                            .addAllMembers(members())
-                            .build();
-                });
+    private MemberPromoteResponse promote(MemberPromoteRequest request, RequestContext context) {
+        cluster.reconfigure(new Command.MemberPromote(request.getID()), context.token()).join();
+        return MemberPromoteResponse.newBuilder().setHeader(header()).addAllMembers(members()).build();
     }
 
     /** Lists the members. A member that has not started yet has an empty name. */
-    @Override
-    public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    if (request.getLinearizable()) {
-                        CallTrace.awaitReadBarrier(node);
-                    }
-                    authenticator.requireUser();
-                    return MemberListResponse.newBuilder()
-                            .setHeader(header())
-                            .addAllMembers(members())
-                            .build();
-                });
+    private MemberListResponse list(MemberListRequest request, RequestContext context) {
+        if (request.getLinearizable()) context.awaitReadIndex();
+        context.require(Access.USER);
+        return MemberListResponse.newBuilder().setHeader(header()).addAllMembers(members()).build();
     }
 
     private ResponseHeader header() {
@@ -149,7 +109,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     private List<Member> members() {
-        return node.state().membership().members().stream().map(ClusterService::toProto).toList();
+        return cluster.membership().members().stream().map(ClusterService::toProto).toList();
     }
 
     /** Validates peer URLs and sorts them, as etcd does. */

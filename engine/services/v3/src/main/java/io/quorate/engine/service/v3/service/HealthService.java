@@ -1,8 +1,13 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.pipeline.Access;
+import java.util.function.Function;
+import java.util.List;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import io.quorate.api.proto.health.HealthCheckRequest;
 import io.quorate.api.proto.health.HealthCheckResponse;
 import io.quorate.api.proto.health.HealthCheckResponse.ServingStatus;
@@ -20,7 +25,7 @@ import java.util.function.BooleanSupplier;
  * The gRPC health service. The only known service name is the empty string, which denotes the whole
  * server.
  */
-public final class HealthService extends HealthGrpc.HealthImplBase {
+public final class HealthService   {
     private static final String WHOLE_SERVER = "";
     private static final long POLL_SECONDS = 1;
 
@@ -38,36 +43,29 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
         this.timer = timer;
     }
 
-    @Override
-    public void check(HealthCheckRequest request, StreamObserver<HealthCheckResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    if (!request.getService().equals(WHOLE_SERVER)) {
-                        throw Status.NOT_FOUND
-                                .withDescription("unknown service")
-                                .asRuntimeException();
-                    }
-                    return response(status());
-                });
+        /** Returns the methods of this service. */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+
+                Rpc.of(HealthGrpc.getCheckMethod()).access(Access.PUBLIC).readOnly().unary(this::check),
+                Rpc.of(HealthGrpc.getListMethod()).access(Access.PUBLIC).readOnly().unary(this::list),
+                Rpc.of(HealthGrpc.getWatchMethod()).access(Access.PUBLIC).readOnly().serverStreaming(Function.identity(), this::watch));
     }
 
-    @Override
-    public void list(HealthListRequest request, StreamObserver<HealthListResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () ->
-                        HealthListResponse.newBuilder()
-                                .putStatuses(WHOLE_SERVER, response(status()))
-                                .build());
+    private HealthCheckResponse check(HealthCheckRequest request, RequestContext context) {
+        if (!request.getService().equals(WHOLE_SERVER)) {
+            throw Status.NOT_FOUND.withDescription("unknown service").asRuntimeException();
+        }
+        return response(status());
+    }
+
+    private HealthListResponse list(HealthListRequest request, RequestContext context) {
+        return HealthListResponse.newBuilder().putStatuses(WHOLE_SERVER, response(status())).build();
     }
 
     /** Sends the current status, and then each change, as the health checking protocol requires. */
-    @Override
-    public void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> observer) {
-        var call = (ServerCallStreamObserver<HealthCheckResponse>) observer;
-        call.setOnCancelHandler(() -> {});
-        if (!request.getService().equals(WHOLE_SERVER)) {
+    private void watch(HealthCheckRequest request, ServerCallStreamObserver<HealthCheckResponse> call, RequestContext context) {
+if (!request.getService().equals(WHOLE_SERVER)) {
             call.onNext(response(ServingStatus.SERVICE_UNKNOWN));
             return;
         }

@@ -64,7 +64,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /**
      * Creates the stream.
      *
-     * @param renewLease starts the renewal of a lease; called in the RPC's context, and may throw
+     * @param renewLease starts the renewal of a lease; may throw
      */
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> observer,

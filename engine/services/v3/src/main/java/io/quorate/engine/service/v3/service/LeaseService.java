@@ -1,7 +1,16 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Leases;
+import io.grpc.Metadata;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.tracing.RequestTrace;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
+import io.grpc.ServerCall;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
@@ -9,17 +18,13 @@ import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.LeaseLeasesRequest;
-import io.quorate.api.proto.LeaseLeasesResponse;
 import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseRevokeResponse;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
-import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
@@ -32,107 +37,86 @@ import io.quorate.engine.state.mvcc.RangeScan;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 
 /** The Lease service. */
-public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+public final class LeaseService   {
     /** The TTL reported for a lease that does not exist. */
     private static final long TTL_NOT_FOUND = -1;
 
     /** The heap size of a key in a response, excluding its bytes. */
     private static final int KEY_OVERHEAD_BYTES = 48;
 
-    private final Node node;
-    private final AuthInterceptor authenticator;
+    private final Leases leases;
+    private final Kv kv;
     private final Responses responses;
     private final ResponseStreamer streamer;
     private final MemoryPool pipelinedRenewals;
 
-    public LeaseService(
-            Node node,
-            AuthInterceptor authenticator,
-            Responses responses,
-            ResponseStreamer streamer) {
-        this.node = node;
-        this.authenticator = authenticator;
+    /**
+     * Creates the service.
+     *
+     * @param connections the connections share of the memory budget
+     */
+    public LeaseService(Leases leases, Kv kv, Responses responses, ResponseStreamer streamer, MemoryPool connections) {
+        this.leases = leases;
+        this.kv = kv;
         this.responses = responses;
         this.streamer = streamer;
-        MemoryPool connections = node.memory().connections();
         this.pipelinedRenewals = connections.partition(connections.capacityBytes() / 16);
     }
 
-    @Override
-    public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    Caller caller = requireUserToPropose();
-                    Result.LeaseGrant grant =
-                            (Result.LeaseGrant)
-                                    CallTrace.propose(
-                                            node,
-                                            node.newLeaseGrant(request.getID(), request.getTTL()),
-                                            caller);
-                    return LeaseGrantResponse.newBuilder()
-                            .setHeader(responses.header(grant.revision()))
-                            .setID(grant.id())
-                            .setTTL(grant.ttl())
-                            .build();
-                });
+    /** Returns the methods of this service. */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+
+                // Every lock and election starts with a grant, so grants have priority.
+                Rpc.of(LeaseGrpc.getLeaseGrantMethod()).access(Access.USER_LINEARIZABLE).rateLimited().withPriority()
+                        .audit((request, targets) -> targets.addLease(request.getID()))
+                        .auditResponse((response, targets) -> targets.addLease(response.getID())).unary(this::grant),
+                Rpc.of(LeaseGrpc.getLeaseRevokeMethod()).access(Access.USER_LINEARIZABLE).audit((request, targets) -> targets.addLease(request.getID())).unary(this::revoke),
+                Rpc.of(LeaseGrpc.getLeaseKeepAliveMethod()).access(Access.CHECKED_BY_HANDLER).readOnly().audit((request, targets) -> targets.addLease(request.getID())).bidiStreaming(this::keepAlive),
+                Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod()).access(Access.USER).rateLimited().readOnly().audit((request, targets) -> targets.addLease(request.getID())).largeUnary(this::timeToLive),
+                Rpc.of(LeaseGrpc.getLeaseLeasesMethod()).access(Access.USER).rateLimited().readOnly().largeUnary(this::list));
     }
 
-    @Override
-    public void leaseRevoke(
-            LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    Command revoke = new Command.LeaseRevoke(request);
-                    Result result = CallTrace.propose(node, revoke, requireUserToPropose());
-                    return LeaseRevokeResponse.newBuilder()
-                            .setHeader(responses.header(result.revision()))
-                            .build();
-                });
+    private LeaseGrantResponse grant(LeaseGrantRequest request, RequestContext context) {
+        Command command = leases.newGrant(request.getID(), request.getTTL());
+        var grant = (Result.LeaseGrant) context.propose(command, context.authorizedCaller());
+        return LeaseGrantResponse.newBuilder().setHeader(responses.header(grant.revision())).setID(grant.id()).setTTL(grant.ttl()).build();
     }
 
-    @Override
-    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
-            StreamObserver<LeaseKeepAliveResponse> observer) {
-        return new KeepAliveStream(
-                (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
-                pipelinedRenewals,
-                this::renew);
+    private LeaseRevokeResponse revoke(LeaseRevokeRequest request, RequestContext context) {
+        Result result = context.propose(new Command.LeaseRevoke(request), context.authorizedCaller());
+        return LeaseRevokeResponse.newBuilder().setHeader(responses.header(result.revision())).build();
     }
 
-    @Override
-    public void leaseTimeToLive(
-            LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
-        UnaryCalls.respondOrStream(
-                observer, () -> timeToLive(request, UnaryCalls.cancellationCheck(observer)));
+    private ServerCall.Listener<LeaseKeepAliveRequest> keepAlive(ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call, Metadata headers, RequestContext context) {
+        return ServerCalls.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>asyncBidiStreamingCall(observer ->
+                new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) observer, pipelinedRenewals, id -> renew(id, context)))
+                .startCall(call, headers);
     }
 
-    private Object timeToLive(LeaseTimeToLiveRequest request, BooleanSupplier isCancelled) {
-        Caller caller = requireUser();
+    private Object timeToLive(LeaseTimeToLiveRequest request, RequestContext context) {
+ Caller caller = context.authorizedCaller();
         // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
-            authenticator
-                    .authState()
-                    .requireReadOnKeys(caller, node.state().leases().keys(request.getID()));
+            context.authState()
+                    .requireReadOnKeys(caller, leases.reader().keys(request.getID()));
         }
-        Optional<LeaseTimeToLive> timeToLive = node.leaseTimeToLive(request.getID()).join();
-        List<byte[]> keys = node.state().leases().keys(request.getID());
+        Optional<LeaseTimeToLive> timeToLive = leases.timeToLive(request.getID()).join();
+        List<byte[]> keys = leases.reader().keys(request.getID());
         if (isRevoked(request.getID())) timeToLive = Optional.empty();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder()
-                        .setHeader(responses.header(node.state().revision()))
+                        .setHeader(responses.header(kv.revision()))
                         .setID(request.getID())
                         .setTTL(timeToLive.map(LeaseTimeToLive::remainingTtl).orElse(TTL_NOT_FOUND))
                         .setGrantedTTL(timeToLive.map(LeaseTimeToLive::grantedTtl).orElse(0L));
         if (request.getKeys() && timeToLive.isPresent()) {
-            if (!fitsInline(keys)) return streamKeys(response.build(), caller, isCancelled);
+            if (!fitsInline(keys)) return streamKeys(response.build(), context);
             // Keys may have been attached, or permissions revoked, in the meantime.
-            authenticator.authState().requireReadOnKeys(caller, keys);
-            authenticator.authState().requireCurrentRevision(caller);
+            context.authState().requireReadOnKeys(caller, keys);
+            context.authState().requireCurrentRevision(caller);
             keys.forEach(key -> response.addKeys(ZeroCopyBytes.of(key)));
         }
         return response.build();
@@ -151,9 +135,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * Finds the keys by scanning the key index, because only it can be read at a pinned revision.
      */
     private Object streamKeys(
-            LeaseTimeToLiveResponse fields, Caller caller, BooleanSupplier isCancelled) {
+            LeaseTimeToLiveResponse fields, RequestContext context) {
         return KvReader.retryIfPinLost(
-                () -> DeferredRange.leaseKeys(fields.getID(), node.state().revision()),
+                () -> DeferredRange.leaseKeys(fields.getID(), kv.revision()),
                 keys -> {
                     if (isRevoked(fields.getID())) {
                         return fields.toBuilder().setTTL(TTL_NOT_FOUND).clearGrantedTTL().build();
@@ -162,88 +146,74 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                             fields,
                             LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER,
                             keys,
-                            scan -> requireReadOnKeys(caller, scan),
-                            isCancelled);
+                            scan -> requireReadOnKeys(context, scan), context::isCancelled);
                 });
     }
 
     /** Checked after reading the keys, so that a lease never appears alive without them. */
     private boolean isRevoked(long leaseId) {
-        return node.state().leases().get(leaseId).isEmpty();
+        return leases.reader().get(leaseId).isEmpty();
     }
 
-    private void requireReadOnKeys(Caller caller, RangeScan keys) {
-        AuthState auth = authenticator.authState();
+    private static void requireReadOnKeys(RequestContext context, RangeScan keys) {
+ Caller caller = context.authorizedCaller();
+        AuthState auth = context.authState();
         if (!auth.isUnrestricted(caller)) {
             keys.forEachKey(key -> auth.requireReadOnKeys(caller, List.of(key)));
         }
-        authenticator.authState().requireCurrentRevision(caller);
+        context.authState().requireCurrentRevision(caller);
     }
 
-    @Override
-    public void leaseLeases(
-            LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
-        UnaryCalls.respondOrStream(
-                observer,
-                () -> {
-                    Caller caller = requireUser();
-                    CallTrace.awaitReadBarrier(node);
-                    return streamer.leases(() -> {
-                        List<Long> ids = node.leaseIds();
-                        requireReadOnLeaseKeys(caller, ids);
-                        return ids;
-                    });
-                });
+    private Object list(LeaseLeasesRequest request, RequestContext context) {
+        context.awaitReadIndex();
+        return streamer.leases(leases.reader().count(), () -> {
+            List<Long> ids = leases.ids();
+            requireReadOnLeaseKeys(context, ids);
+            return ids;
+        });
     }
 
-    /** Returns the caller, who must be authenticated but needs no particular permission. */
-    private Caller requireUser() {
-        Caller caller = authenticator.currentCaller();
-        authenticator.authState().requireUser(caller);
-        return caller;
-    }
 
-    private Caller requireUserToPropose() {
-        Caller caller = authenticator.linearizableCaller();
-        authenticator.authState().requireUser(caller);
-        return caller;
-    }
 
     /**
      * Requires read permission on the keys of all leases. As in etcd, one unreadable key fails the
      * whole request.
      */
-    private void requireReadOnLeaseKeys(Caller caller, List<Long> leaseIds) {
-        AuthState auth = authenticator.authState();
+    private void requireReadOnLeaseKeys(RequestContext context, List<Long> leaseIds) {
+ Caller caller = context.authorizedCaller();
+        AuthState auth = context.authState();
         if (!auth.enabled()) {
             return;
         }
         for (long id : leaseIds) {
-            auth.requireReadOnKeys(caller, node.state().leases().keys(id));
+            auth.requireReadOnKeys(caller, leases.reader().keys(id));
         }
-        authenticator.authState().requireCurrentRevision(caller);
+        context.authState().requireCurrentRevision(caller);
     }
 
     /** Requires write permission on all keys of a lease in order to renew it. */
-    private void authorizeRenewal(long id) {
-        if (!authenticator.authState().enabled()) {
+    private void authorizeRenewal(long id, RequestContext context) {
+        if (!context.authState().enabled()) {
             return;
         }
-        Caller caller = requireUser();
-        authenticator.authState().requireWriteOnKeys(caller, node.state().leases().keys(id));
-        authenticator.authState().requireCurrentRevision(caller);
+        context.require(Access.USER);
+ Caller caller = context.authorizedCaller();
+        context.authState().requireWriteOnKeys(caller, leases.reader().keys(id));
+        context.authState().requireCurrentRevision(caller);
     }
 
     /**
      * Renews a lease. The header revision is read first, so a successful renewal never carries a
      * revision at which the lease was already revoked.
      */
-    private CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
+    private CompletableFuture<LeaseKeepAliveResponse> renew(long id, RequestContext context) {
         LeaseKeepAliveResponse.Builder response =
                 LeaseKeepAliveResponse.newBuilder()
-                        .setHeader(responses.header(node.state().revision()))
+                        .setHeader(responses.header(kv.revision()))
                         .setID(id);
-        authorizeRenewal(id);
-        return CallTrace.renewLease(node, id).thenApply(ttl -> response.setTTL(ttl).build());
+        authorizeRenewal(id, context);
+        RequestTrace trace = context.trace();
+ CompletableFuture<Long> renewal = trace == null ? leases.renew(id) : trace.timeRenewal(id, leases::renew);
+ return renewal.thenApply(ttl -> response.setTTL(ttl).build());
     }
 }

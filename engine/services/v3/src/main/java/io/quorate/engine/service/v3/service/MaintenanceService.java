@@ -1,8 +1,16 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.settings.Configuration;
+import java.util.function.Function;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
@@ -24,15 +32,10 @@ import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.settings.MemberSettings;
-import io.quorate.engine.service.v3.config.ServiceSettings;
-import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -49,12 +52,13 @@ import java.util.List;
  * The Maintenance service: status, alarms, defragmentation, hashes, snapshots, leadership transfer
  * and downgrade.
  */
-public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+public final class MaintenanceService   {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
-    private final Node node;
-    private final AuthInterceptor authenticator;
-    private final ServiceSettings settings;
+    private final Maintenance maintenance;
+ private final Cluster cluster;
+ private final Kv kv;
+    private final Configuration settings;
     private final Responses responses;
 
     /** The time taken to send a snapshot. */
@@ -63,13 +67,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final SnapshotSender.Limits snapshotLimits = SnapshotSender.Limits.defaults();
 
     public MaintenanceService(
-            Node node,
-            AuthInterceptor authenticator,
-            ServiceSettings settings,
+            Maintenance maintenance, Cluster cluster, Kv kv,
+            Configuration settings,
             Responses responses,
             MetricRegistry metrics) {
-        this.node = node;
-        this.authenticator = authenticator;
+        this.maintenance = maintenance;
+ this.cluster = cluster;
+ this.kv = kv;
         this.settings = settings;
         this.responses = responses;
         this.snapshotDuration =
@@ -79,38 +83,36 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                         Histogram.exponentialBuckets(0.01, 2, 17));
     }
 
-    /** Returns this member's local status. Does not need a leader. */
-    @Override
-    public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireUser();
-                    return status(node.status());
-                });
+    /** Returns the methods of this service. */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+
+                Rpc.of(MaintenanceGrpc.getStatusMethod()).access(Access.USER).readOnly().servedByLearnerIf(_ -> true).unary(this::status),
+                Rpc.of(MaintenanceGrpc.getAlarmMethod()).access(Access.CHECKED_BY_HANDLER).readOnlyIf(MaintenanceService::isListing).audit((request, targets) -> targets.add("alarm", request.getAlarm().name())).unary(this::alarm),
+                Rpc.of(MaintenanceGrpc.getDefragmentMethod()).access(Access.ROOT).unary(this::defragment),
+                Rpc.of(MaintenanceGrpc.getHashMethod()).access(Access.ROOT).readOnly().unary(this::hash),
+                Rpc.of(MaintenanceGrpc.getHashKVMethod()).access(Access.ROOT).readOnly().unary(this::hashKv),
+                Rpc.of(MaintenanceGrpc.getSnapshotMethod()).access(Access.ROOT).readOnly().servedByLearnerIf(_ -> true).serverStreaming(Function.identity(), this::snapshot),
+                Rpc.of(MaintenanceGrpc.getMoveLeaderMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getTargetID())).unary(this::moveLeader),
+                Rpc.of(MaintenanceGrpc.getDowngradeMethod()).access(Access.ROOT_LINEARIZABLE).unary(this::downgrade));
     }
 
     /** Lists, activates or deactivates alarms. */
-    @Override
-    public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    if (request.getAction() == AlarmRequest.AlarmAction.GET) {
-                        authenticator.requireUser();
-                    } else {
-                        authenticator.requireRootToPropose();
-                    }
-                    return toAlarmResponse(executeAlarmRequest(request));
-                });
+    private AlarmResponse alarm(AlarmRequest request, RequestContext context) {
+        context.require(isListing(request) ? Access.USER : Access.ROOT_LINEARIZABLE);
+        return toAlarmResponse(executeAlarmRequest(request, context));
     }
 
-    private Result.Alarms executeAlarmRequest(AlarmRequest request) {
+    private static boolean isListing(AlarmRequest request) {
+        return request.getAction() == AlarmRequest.AlarmAction.GET;
+    }
+
+    private Result.Alarms executeAlarmRequest(AlarmRequest request, RequestContext context) {
         Alarm alarm = new Alarm(request.getMemberID(), request.getAlarmValue());
         return switch (request.getAction()) {
-            case GET -> activeAlarms(alarm.type());
-            case ACTIVATE -> (Result.Alarms) propose(new Command.RaiseAlarm(alarm));
-            case DEACTIVATE -> (Result.Alarms) propose(new Command.ClearAlarm(alarm));
+            case GET -> activeAlarms(alarm.type(), context);
+            case ACTIVATE -> (Result.Alarms) propose(context, new Command.RaiseAlarm(alarm));
+            case DEACTIVATE -> (Result.Alarms) propose(context, new Command.ClearAlarm(alarm));
             case UNRECOGNIZED ->
                     throw Status.INVALID_ARGUMENT
                             .withDescription(
@@ -122,13 +124,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         };
     }
 
-    private Result.Alarms activeAlarms(int type) {
-        CallTrace.awaitReadBarrier(node);
+    private Result.Alarms activeAlarms(int type, RequestContext context) {
+        context.awaitReadIndex();
         List<Alarm> alarms =
-                node.alarms().stream()
+                maintenance.alarms().stream()
                         .filter(alarm -> type == Alarm.NONE || alarm.type() == type)
                         .toList();
-        return new Result.Alarms(node.state().revision(), alarms);
+        return new Result.Alarms(kv.revision(), alarms);
     }
 
     private AlarmResponse toAlarmResponse(Result.Alarms result) {
@@ -143,96 +145,62 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return response.build();
     }
 
-    private Result propose(Command command) {
-        return CallTrace.propose(node, command, Caller.ANONYMOUS);
+    /** The apply loop does not authorize alarms and downgrades, so their entries name no user. */
+    private static Result propose(RequestContext context, Command command) {
+        return context.propose(command, Caller.ANONYMOUS);
     }
 
     /** Defragments this member only, and responds once the space is reclaimed. */
-    @Override
-    public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireRoot();
-                    LOG.log(Level.INFO, "starting defragment");
-                    try {
-                        node.defragment();
-                    } catch (RuntimeException e) {
-                        LOG.log(
-                                Level.WARNING,
-                                "failed to defragment",
-                                LogFields.of("error", String.valueOf(e.getMessage())));
-                        throw e;
-                    }
-                    LOG.log(Level.INFO, "finished defragment");
-                    return DefragmentResponse.getDefaultInstance();
-                });
+    private DefragmentResponse defragment(DefragmentRequest request, RequestContext context) {
+        LOG.log(Level.INFO, "starting defragment");
+        try {
+            maintenance.defragment();
+        } catch (RuntimeException e) {
+            LOG.log(Level.WARNING, "failed to defragment", LogFields.of("error", String.valueOf(e.getMessage())));
+            throw e;
+        }
+        LOG.log(Level.INFO, "finished defragment");
+        return DefragmentResponse.getDefaultInstance();
     }
 
     /** Returns a hash of the whole store. */
-    @Override
-    public void hash(HashRequest request, StreamObserver<HashResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireRoot();
-                    StoreHash hash = node.hash();
-                    return HashResponse.newBuilder()
-                            .setHeader(responses.header(hash.revision()))
-                            .setHash(hash.hash())
-                            .build();
-                });
+    private HashResponse hash(HashRequest request, RequestContext context) {
+        StoreHash hash = maintenance.hash();
+        return HashResponse.newBuilder().setHeader(responses.header(hash.revision())).setHash(hash.hash()).build();
     }
 
-    /**
-     * Returns a hash of the key-value history, which is equal on all members for the same revision
-     * range.
-     */
-    @Override
-    public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireRoot();
-                    return hash(node.hashKv(request.getRevision()));
-                });
+    /** Returns a hash of the key-value history, which is equal on all members for the same revision range. */
+    private HashKVResponse hashKv(HashKVRequest request, RequestContext context) {
+        KvHash hash = maintenance.hashKv(request.getRevision());
+        return HashKVResponse.newBuilder().setHeader(responses.header(hash.revision())).setHash(hash.hash()).setCompactRevision(hash.compactRevision()).setHashRevision(hash.hashRevision()).build();
     }
 
     /** Validates, enables or cancels a downgrade. */
-    @Override
-    public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireRootToPropose();
-                    return DowngradeResponse.newBuilder()
-                            .setVersion(downgrade(request))
-                            .setHeader(responses.header(node.state().revision()))
-                            .build();
-                });
+    private DowngradeResponse downgrade(DowngradeRequest request, RequestContext context) {
+        return DowngradeResponse.newBuilder().setVersion(executeDowngrade(request, context)).setHeader(responses.header(kv.revision())).build();
     }
 
     /** Performs the action and returns the previous cluster version, such as {@code 3.7}. */
-    private String downgrade(DowngradeRequest request) {
+    private String executeDowngrade(DowngradeRequest request, RequestContext context) {
         return switch (request.getAction()) {
             case VALIDATE -> {
                 DowngradeValidator.Version target =
                         DowngradeValidator.parseTarget(request.getVersion());
-                yield validateDowngrade(target);
+                yield validateDowngrade(target, context);
             }
             case ENABLE -> {
                 DowngradeValidator.Version target =
                         DowngradeValidator.parseTarget(request.getVersion());
-                String currentVersion = validateDowngrade(target);
-                propose(new Command.Downgrade(new DowngradeInfo(true, target.toVersionString())));
+                String currentVersion = validateDowngrade(target, context);
+                propose(context, new Command.Downgrade(new DowngradeInfo(true, target.toVersionString())));
                 yield currentVersion;
             }
             case CANCEL -> {
-                CallTrace.awaitReadBarrier(node);
+                context.awaitReadIndex();
                 String currentVersion =
-                        DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
-                if (node.state().membership().downgrade().enabled()) {
-                    propose(new Command.Downgrade(DowngradeInfo.NONE));
+                        DowngradeValidator.majorMinor(cluster.membership().clusterVersion());
+                if (cluster.membership().downgrade().enabled()) {
+                    propose(context, new Command.Downgrade(DowngradeInfo.NONE));
                 } else {
                     LOG.log(
                             Level.WARNING,
@@ -245,58 +213,35 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         };
     }
 
-    private String validateDowngrade(DowngradeValidator.Version target) {
+    private String validateDowngrade(DowngradeValidator.Version target, RequestContext context) {
         String currentVersion =
-                DowngradeValidator.majorMinor(node.state().membership().clusterVersion());
-        CallTrace.awaitReadBarrier(node);
+                DowngradeValidator.majorMinor(cluster.membership().clusterVersion());
+        context.awaitReadIndex();
         DowngradeValidator.validateTarget(
                 target,
-                node.state().membership().clusterVersion(),
-                node.state().membership().downgrade());
+                cluster.membership().clusterVersion(),
+                cluster.membership().downgrade());
         return currentVersion;
     }
 
     /** Streams a snapshot of this member's current state. Does not need a leader. */
-    @Override
-    public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
-        try {
-            authenticator.requireRoot();
-        } catch (RuntimeException e) {
-            observer.onError(GrpcStatuses.status(e).asRuntimeException());
-            return;
-        }
-        SnapshotSender.start(
-                node.state(),
-                (ServerCallStreamObserver<SnapshotResponse>) observer,
-                snapshotDuration,
-                snapshotLimits);
+    private void snapshot(SnapshotRequest request, ServerCallStreamObserver<SnapshotResponse> stream, RequestContext context) {
+        SnapshotSender.start(maintenance.storage(), stream, snapshotDuration, snapshotLimits);
     }
 
     /** Transfers the leadership. As in etcd, the response has no header. */
-    @Override
-    public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
-        UnaryCalls.respond(
-                observer,
-                () -> {
-                    authenticator.requireRootToPropose();
-                    node.moveLeader(request.getTargetID()).join();
-                    return MoveLeaderResponse.getDefaultInstance();
-                });
+    private MoveLeaderResponse moveLeader(MoveLeaderRequest request, RequestContext context) {
+        cluster.moveLeader(request.getTargetID()).join();
+        return MoveLeaderResponse.getDefaultInstance();
     }
 
-    private HashKVResponse hash(KvHash hash) {
-        return HashKVResponse.newBuilder()
-                .setHeader(responses.header(hash.revision()))
-                .setHash(hash.hash())
-                .setCompactRevision(hash.compactRevision())
-                .setHashRevision(hash.hashRevision())
-                .build();
-    }
 
-    private StatusResponse status(NodeStatus status) {
+    /** Returns this member's local status. Does not need a leader. */
+ private StatusResponse status(StatusRequest request, RequestContext context) {
+ NodeStatus status = maintenance.status();
         StatusResponse.Builder response =
                 StatusResponse.newBuilder()
-                        .setHeader(responses.header(node.state().revision()))
+                        .setHeader(responses.header(kv.revision()))
                         .setVersion(ServerVersion.ETCD)
                         .setDbSize(status.dbSize())
                         .setLeader(status.leader())
@@ -306,17 +251,17 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                         .setDbSizeInUse(status.dbSizeInUse())
                         .setIsLearner(status.learner())
                         .setStorageVersion(status.clusterVersion())
-                        .setDbSizeQuota(MemberSettings.effectiveQuotaBytes(settings.values()))
+                        .setDbSizeQuota(MemberSettings.effectiveQuotaBytes(settings))
                         .setDowngradeInfo(downgradeInfoProto());
         if (status.leader() == 0) {
             response.addErrors(EtcdError.NO_LEADER.message());
         }
-        node.alarms().forEach(alarm -> response.addErrors(alarm.statusText()));
+        maintenance.alarms().forEach(alarm -> response.addErrors(alarm.statusText()));
         return response.build();
     }
 
     private io.quorate.api.proto.DowngradeInfo downgradeInfoProto() {
-        DowngradeInfo info = node.state().membership().downgrade();
+        DowngradeInfo info = cluster.membership().downgrade();
         return io.quorate.api.proto.DowngradeInfo.newBuilder()
                 .setEnabled(info.enabled())
                 .setTargetVersion(info.targetVersion())

@@ -1,5 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
+import java.util.function.BooleanSupplier;
+import io.grpc.stub.StreamObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.proto.RangeStreamResponse;
@@ -22,6 +24,7 @@ final class RangeStreamSender implements Runnable {
     private final Responses responses;
     private final ResponseStreamer streamer;
     private final ServerCallStreamObserver<RangeStreamResponse> observer;
+    private final BooleanSupplier isCancelled;
 
     /** Null before {@link #begin} and after the last chunk. */
     private @Nullable RangeStream chunks;
@@ -31,10 +34,11 @@ final class RangeStreamSender implements Runnable {
     RangeStreamSender(
             Responses responses,
             ResponseStreamer streamer,
-            ServerCallStreamObserver<RangeStreamResponse> observer) {
+            ServerCallStreamObserver<RangeStreamResponse> observer, BooleanSupplier isCancelled) {
         this.responses = responses;
         this.streamer = streamer;
         this.observer = observer;
+ this.isCancelled = isCancelled;
     }
 
     /**
@@ -64,6 +68,7 @@ final class RangeStreamSender implements Runnable {
         }
     }
 
+    @SuppressWarnings("unchecked") // only the marshaller depends on the type of a response
     private void sendChunk(RangeStream.Chunk chunk) {
         if (chunk.result().deferred() == null) {
             observer.onNext(
@@ -72,8 +77,8 @@ final class RangeStreamSender implements Runnable {
                             .build());
         } else {
             try (StreamedResponse response =
-                    streamer.chunk(chunk, UnaryCalls.cancellationCheck(observer))) {
-                UnaryCalls.untyped(observer).onNext(response);
+                    streamer.chunk(chunk, isCancelled)) {
+                ((StreamObserver<Object>) (StreamObserver<?>) observer).onNext(response);
             }
         }
         if (chunk.last()) {

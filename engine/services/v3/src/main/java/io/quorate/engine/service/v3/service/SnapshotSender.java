@@ -12,7 +12,7 @@ import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.state.StateReader;
+import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.storage.ReadView;
 
@@ -57,7 +57,7 @@ final class SnapshotSender extends OutputStream {
         }
     }
 
-    private final StateReader stateMachine;
+    private final StorageReader storage;
     private final ServerCallStreamObserver<SnapshotResponse> observer;
     private final Histogram durationHistogram;
     private final Limits limits;
@@ -72,11 +72,11 @@ final class SnapshotSender extends OutputStream {
     private int blobLength;
 
     private SnapshotSender(
-            StateReader stateMachine,
+            StorageReader storage,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram,
             Limits limits) {
-        this.stateMachine = stateMachine;
+        this.storage = storage;
         this.durationHistogram = durationHistogram;
         this.observer = observer;
         this.limits = limits;
@@ -88,12 +88,12 @@ final class SnapshotSender extends OutputStream {
      * @param durationHistogram records the duration of completed transfers
      */
     static void start(
-            StateReader stateMachine,
+            StorageReader storage,
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram,
             Limits limits) {
         SnapshotSender sender =
-                new SnapshotSender(stateMachine, observer, durationHistogram, limits);
+                new SnapshotSender(storage, observer, durationHistogram, limits);
         observer.setOnCancelHandler(sender::awaitEnd);
         observer.setOnReadyHandler(sender::wakeUp);
         sender.thread.start();
@@ -152,7 +152,7 @@ final class SnapshotSender extends OutputStream {
     private void send() throws IOException {
         blob = new byte[BLOB_BYTES];
         long start = System.nanoTime();
-        try (ReadView view = stateMachine.storage().view()) {
+        try (ReadView view = storage.view()) {
             SnapshotExporter snapshot = new SnapshotExporter(view);
             storageVersion = snapshot.storageVersion().orElse("");
             BoltWriter writer = BoltWriter.plan(snapshot);

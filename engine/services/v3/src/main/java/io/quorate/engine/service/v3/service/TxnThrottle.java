@@ -1,7 +1,9 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.node.Node;
-import io.quorate.engine.service.v3.tracing.CallTrace;
+import io.quorate.engine.node.Auth;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
@@ -12,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -35,13 +36,17 @@ final class TxnThrottle {
     /** What one transaction may scan in addition to the size of the store. */
     private static final long MAX_EXTRA_BYTES = 1L << 30;
 
-    private final Node node;
+    private final Kv kv;
+ private final Auth auth;
+ private final StorageReader storage;
     private final ScanExecutor scans;
     private final Duration maxWait;
     private final Semaphore pendingBytes = new Semaphore(MAX_PENDING_BYTES, /* fair= */ true);
 
-    TxnThrottle(Node node, ScanExecutor scans, Duration maxWait) {
-        this.node = node;
+    TxnThrottle(Kv kv, Auth auth, StorageReader storage, ScanExecutor scans, Duration maxWait) {
+        this.kv = kv;
+ this.auth = auth;
+ this.storage = storage;
         this.scans = scans;
         this.maxWait = maxWait;
     }
@@ -53,17 +58,17 @@ final class TxnThrottle {
      *     store by 1 GiB, or OVERLOADED if other transactions keep it waiting for too long
      */
     <T> T propose(
-            Command.Txn txn, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
-        TxnScanEstimate estimate = node.state().kv().estimateScan(txn, SMALL_BYTES);
+            Command.Txn txn, Caller caller, RequestContext context, Supplier<T> proposal) {
+        TxnScanEstimate estimate = kv.reader().estimateScan(txn, SMALL_BYTES);
         long bytes = estimate.bytes() + estimate.growthBytes();
         if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
-        requirePermission(caller, txn);
-        boolean isLarge = estimate.bytes() > SMALL_BYTES || bytes >= MAX_PENDING_BYTES;
+        requirePermission(caller, txn, context);
+ boolean isLarge = estimate.bytes() > SMALL_BYTES || bytes >= MAX_PENDING_BYTES;
         int permits = isLarge ? MAX_PENDING_BYTES : (int) bytes;
         acquire(permits);
         try {
-            if (isLarge) checkLimit(txn, isCancelled);
-            if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
+            if (isLarge) checkLimit(txn, context);
+            if (context.isCancelled()) throw EtcdError.CANCELED.exception();
             return proposal.get();
         } finally {
             pendingBytes.release(permits);
@@ -72,30 +77,30 @@ final class TxnThrottle {
 
     /** Like a transaction, a put that keeps its value costs more than the size of its request. */
     <T> T propose(
-            Command.Put put, Caller caller, BooleanSupplier isCancelled, Supplier<T> proposal) {
+            Command.Put put, Caller caller, RequestContext context, Supplier<T> proposal) {
         if (!put.request().getIgnoreValue()) return proposal.get();
         var txn = new Command.Txn(List.of(), List.of(put), List.of());
-        return propose(txn, caller, isCancelled, proposal);
+        return propose(txn, caller, context, proposal);
     }
 
     /**
      * Keeps callers without permission from holding permits and from probing the size of ranges.
      */
-    private void requirePermission(Caller caller, Command.Txn txn) {
+    private void requirePermission(Caller caller, Command.Txn txn, RequestContext context) {
         try {
-            node.state().requirePermission(caller, txn);
+            auth.requirePermission(caller, txn);
         } catch (EtcdException possiblyStale) {
-            CallTrace.awaitReadBarrier(node);
-            node.state().requirePermission(caller, txn);
+            context.awaitReadIndex();
+            auth.requirePermission(caller, txn);
         }
     }
 
-    private void checkLimit(Command.Txn txn, BooleanSupplier isCancelled) {
+    private void checkLimit(Command.Txn txn, RequestContext context) {
         // Also waits for an earlier transaction that has timed out, and so released its permits.
-        CallTrace.awaitReadBarrier(node);
-        long limit = node.state().storage().sizeInUse() + MAX_EXTRA_BYTES;
+        context.awaitReadIndex();
+        long limit = storage.sizeInUse() + MAX_EXTRA_BYTES;
         TxnScanEstimate estimate =
-                scans.await(isCancelled, () -> node.state().kv().estimateScan(txn, limit));
+                scans.await(context::isCancelled, () -> kv.reader().estimateScan(txn, limit));
         if (estimate.bytes() > limit && estimate.scans() > 1) {
             throw EtcdError.TXN_SCANS_TOO_MUCH.exception();
         }

@@ -1,5 +1,11 @@
 package io.quorate.engine.service.v3.watch;
 
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.tracing.RequestTrace;
+import io.quorate.engine.service.v3.rpc.RpcAudit;
+import io.quorate.engine.state.watch.Watches;
+import io.quorate.engine.service.v3.rpc.OperationSpans;
 import com.google.protobuf.UnknownFieldSet;
 
 import io.grpc.Metadata;
@@ -14,14 +20,10 @@ import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.service.v3.interceptor.AuditContext;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.service.v3.tracing.CallTrace;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.EventCursor;
-import io.quorate.engine.state.watch.WatchHub;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
@@ -57,7 +59,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     private final ServerCall<WatchRequest, EncodedWatchResponse> call;
     private final WatchStream stream;
     private final CoalescingTask sendTask;
-    private final @Nullable CallTrace trace = CallTrace.current();
+    private final RequestContext context;
 
     /** The status with which to close the call; null while it is open. */
     private volatile @Nullable Status closeStatus;
@@ -81,10 +83,10 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     WatchCall(
             WatchService service,
-            WatchHub watches,
-            ServerCall<WatchRequest, EncodedWatchResponse> call) {
+            Watches watches, ServerCall<WatchRequest, EncodedWatchResponse> call, RequestContext context) {
         this.service = service;
         this.call = call;
+ this.context = context;
         this.sendTask = new CoalescingTask(service.sendExecutor(), this::send);
         this.stream = watches.open(sendTask::schedule);
         service.onCallStarted();
@@ -123,14 +125,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
         if (query.startRevision() >= 0) {
             try {
                 byte[] key = query.key().length == 0 ? MIN_KEY : query.key();
-                Caller caller = service.authenticator.currentCaller();
-                service.authenticator.authState().requireRead(caller, key, query.rangeEnd());
+                Caller caller = context.authenticate();
+                context.authState().requireRead(caller, key, query.rangeEnd());
                 if (sessionTimer == null) {
-                    service.authenticator.remainingSession(caller).ifPresent(this::closeAfter);
+                    context.remainingSession(caller).ifPresent(this::closeAfter);
                 }
             } catch (RuntimeException rejection) {
                 Status status = GrpcStatuses.status(rejection);
-                AuditContext.recordStreamRequest(request, status);
+                audit(request, status);
                 switch (status.getCode()) {
                     case UNAVAILABLE, RESOURCE_EXHAUSTED ->
                             requestClose(
@@ -140,14 +142,18 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
                 return;
             }
         }
-        AuditContext.recordStreamRequest(request, Status.OK);
+        audit(request, Status.OK);
         stream.create(request.getWatchId(), query);
+    }
+
+    private void audit(WatchCreateRequest request, Status status) {
+        RpcAudit.record(context, call.getMethodDescriptor(), /* isWrite= */ false, status, null, () -> new AuditTargets().addKeyRange(request.getKey(), request.getRangeEnd()));
     }
 
     private void closeAfter(Duration remainingSession) {
         ScheduledFuture<?> timer =
                 service.schedule(
-                        () -> requestClose(AuthInterceptor.SESSION_ENDED), remainingSession);
+                        () -> requestClose(GrpcStatuses.SESSION_ENDED), remainingSession);
         sessionTimer = timer;
         // finish() may have run before the timer was assigned.
         if (closeStatus != null) timer.cancel(false);
@@ -191,8 +197,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     /**
-     * Called when the call was closed by {@link #finish} or, because there is no leader, by an
-     * interceptor.
+     * Called when the call was closed by {@link #finish} or, because there is no leader, by the {@code LeaderMonitor}.
      */
     @Override
     public void onComplete() {
@@ -258,7 +263,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     private void send(WatchMessage message, FairYield fairYield) {
-        if (trace != null) trace.onWatchMessage(message);
+        RequestTrace trace = context.trace();
+ if (trace != null) OperationSpans.onWatchMessage(trace, message);
         long startNanos = System.nanoTime();
         switch (message) {
             case WatchMessage.Created created -> {

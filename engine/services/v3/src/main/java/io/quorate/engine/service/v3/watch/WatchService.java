@@ -3,22 +3,20 @@ package io.quorate.engine.service.v3.watch;
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
-import io.grpc.BindableService;
+import io.quorate.engine.service.pipeline.Access;
+import java.util.List;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.state.watch.WatchHub;
+import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;
 
@@ -33,11 +31,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The Watch service. Holds the state shared by all {@link WatchCall}s. It does not extend the
- * generated base class, because responses are encoded without message objects; see {@link
- * EncodedWatchResponse}.
+ * The Watch service. Holds the state shared by all {@link WatchCall}s. Responses are encoded without message objects; see {@link EncodedWatchResponse}.
  */
-public final class WatchService implements BindableService {
+public final class WatchService   {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
@@ -46,10 +42,10 @@ public final class WatchService implements BindableService {
     private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
 
     final Responses responses;
-    final AuthInterceptor authenticator;
+    
     final SendMetrics sendMetrics;
     final long maxFragmentBytes;
-    private final WatchHub watches;
+    private final Watches watches;
     private final ScheduledExecutorService timer;
     private final RandomGenerator random;
     private final long progressIntervalNanos;
@@ -61,15 +57,12 @@ public final class WatchService implements BindableService {
     private @Nullable ScheduledFuture<?> evictionTimer;
 
     public WatchService(
-            Node node,
-            AuthInterceptor authenticator,
-            ServiceSettings settings,
+            Watches watches, Configuration settings,
             Responses responses,
             MetricRegistry metrics,
             ScheduledExecutorService timer,
             RandomGenerator random) {
-        this.watches = node.state().watches();
-        this.authenticator = authenticator;
+        this.watches = watches;
         this.responses = responses;
         this.sendMetrics = new SendMetrics(metrics);
         this.maxFragmentBytes = (long) settings.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES;
@@ -94,20 +87,16 @@ public final class WatchService implements BindableService {
         return min;
     }
 
-    @Override
-    public ServerServiceDefinition bindService() {
+    /** Returns the method of this service. Each watch is authorized and audited when it is created. */
+ public List<Route<?, ?>> routes() {
         MethodDescriptor<WatchRequest, WatchResponse> generatedMethod = WatchGrpc.getWatchMethod();
         MethodDescriptor<WatchRequest, EncodedWatchResponse> method =
                 generatedMethod.toBuilder(
                                 generatedMethod.getRequestMarshaller(),
                                 new EncodedWatchResponse.Marshaller())
                         .build();
-        ServiceDescriptor service =
-                ServiceDescriptor.newBuilder(WatchGrpc.SERVICE_NAME).addMethod(method).build();
-        return ServerServiceDefinition.builder(service)
-                .addMethod(method, (call, headers) -> new WatchCall(this, watches, call))
-                .build();
-    }
+        return List.of(Rpc.of(method).access(Access.CHECKED_BY_HANDLER).readOnly().bidiStreaming((call, _, context) -> new WatchCall(this, watches, call, context)));
+}
 
     /**
      * Starts the timer that frees the memory of stalled calls, which runs while there are calls.

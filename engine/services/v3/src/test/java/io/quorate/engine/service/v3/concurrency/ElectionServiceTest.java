@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.common.util.concurrent.ListenableFuture;
 
 import io.grpc.Context;
@@ -29,7 +30,6 @@ import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +43,7 @@ import java.util.concurrent.TimeUnit;
 class ElectionServiceTest {
     private static final String NOT_LEADER = "election: not leader";
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
     private final ElectionGrpc.ElectionFutureStub elections =
             ElectionGrpc.newFutureStub(server.channel);

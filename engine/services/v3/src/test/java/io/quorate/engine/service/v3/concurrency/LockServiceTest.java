@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 
@@ -29,7 +30,6 @@ import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockRequest;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +44,7 @@ import java.util.concurrent.TimeoutException;
 
 /** Tests the Lock service through a gRPC client. */
 class LockServiceTest {
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
     private final LockGrpc.LockFutureStub locks = LockGrpc.newFutureStub(server.channel);
 
@@ -62,7 +62,7 @@ class LockServiceTest {
         LockResponse lockResponse = getResult(lock("n", 0x7b));
         assertEquals("n/7b", lockResponse.getKey().toStringUtf8());
         assertEquals(2, lockResponse.getHeader().getRevision());
-        assertEquals(server.node.memberId(), lockResponse.getHeader().getMemberId());
+        assertEquals(server.node.cluster().memberId(), lockResponse.getHeader().getMemberId());
         var kv = server.kv.range(get("n/7b")).getKvs(0);
         assertEquals(0x7b, kv.getLease());
         assertEquals(ByteString.EMPTY, kv.getValue());

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
@@ -23,7 +24,6 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
@@ -44,12 +44,11 @@ class StreamedResponseTest {
     private static final int KEY_COUNT = 20;
     private static final long LEASE = 7;
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final StateReader state = server.node.state();
-    private final Responses responses = new Responses(server.node);
+    private final Responses responses = new Responses(server.node.cluster());
     private final ResponseStreamer streamer =
-            new ResponseStreamer(
-                    state, responses, server.node.memory().responses(), System::nanoTime);
+            new ResponseStreamer(server.node.kv(), responses, server.node.api().memory().responses(), System::nanoTime);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
     @BeforeEach
@@ -66,7 +65,7 @@ class StreamedResponseTest {
         try (server) {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
             while (state.kv().pins().count() > 0
-                    || server.node.memory().responses().usedBytes() > 0) {
+                    || server.node.api().memory().responses().usedBytes() > 0) {
                 assertTrue(System.nanoTime() < deadline, "a pin or a buffer was not released");
                 Thread.onSpinWait();
             }
@@ -104,7 +103,7 @@ class StreamedResponseTest {
         nested.addSuccessBuilder().setRequestDeleteRange(deleteWithPrevKv("1", "2"));
         nested.addSuccessBuilder().setRequestRange(get("missing"));
         txn.addSuccessBuilder().setRequestRange(getAll().toBuilder().setLimit(3));
-        Result result = server.node.propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
+        Result result = server.node.kv().propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
         byte[] expected = responses.txn((Result.Txn) state.kv().load(result)).toByteArray();
         server.kv.put(put(key(0), "written later"));
 
@@ -141,7 +140,7 @@ class StreamedResponseTest {
         ByteString bytes = ByteString.copyFrom(new byte[100_000]);
         try (StreamedResponse response = streamer.inMemory(1, 300_000, () -> bytes)) {
             assertEquals(bytes.size(), response.available());
-            assertEquals(bytes.size(), server.node.memory().responses().usedBytes());
+            assertEquals(bytes.size(), server.node.api().memory().responses().usedBytes());
         }
     }
 

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -57,7 +58,6 @@ import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -78,7 +78,7 @@ class AuthServiceTest {
     private static final String OLD_AUTH_REVISION = "etcdserver: revision of auth store is old";
 
     private final TestServer server =
-            new TestServer(ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
+            new TestServer(Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
     private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
@@ -154,7 +154,7 @@ class AuthServiceTest {
                 () -> login("u", "p"));
         enableAuth();
         AuthenticateResponse response = login("u", "p");
-        assertEquals(server.node.memberId(), response.getHeader().getMemberId());
+        assertEquals(server.node.cluster().memberId(), response.getHeader().getMemberId());
         assertEquals(1, response.getHeader().getRevision());
         assertTrue(response.getToken().matches("[a-zA-Z]{16}\\.\\d+"), response.getToken());
         assertNotEquals(response.getToken(), userToken());

@@ -14,11 +14,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.api.proto.KVGrpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Context;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
@@ -29,10 +34,6 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
-import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.service.v3.response.ResponseStreamer;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -51,7 +52,7 @@ class KvServiceTest {
     private static final String FUTURE_REVISION =
             "etcdserver: mvcc: required revision is a future revision";
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
 
     @AfterEach
     void stop() {
@@ -79,9 +80,9 @@ class KvServiceTest {
         RangeResponse range = server.kv.range(get("k"));
 
         ResponseHeader header = put.getHeader();
-        assertEquals(server.node.clusterId(), header.getClusterId());
-        assertEquals(server.node.memberId(), header.getMemberId());
-        assertEquals(server.node.term(), header.getRaftTerm());
+        assertEquals(server.node.cluster().clusterId(), header.getClusterId());
+        assertEquals(server.node.cluster().memberId(), header.getMemberId());
+        assertEquals(server.node.cluster().term(), header.getRaftTerm());
         assertNotEquals(0, header.getRaftTerm());
         assertEquals(2, header.getRevision());
         assertEquals(header, range.getHeader());
@@ -318,7 +319,7 @@ class KvServiceTest {
     @Tag("ER-25")
     void oversizedRequestIsRejectedWithoutEffect() {
         ByteString largeValue =
-                ByteString.copyFrom(new byte[ServiceSettings.DEFAULT.get(MAX_REQUEST_BYTES)]);
+                ByteString.copyFrom(new byte[Configuration.DEFAULT.get(MAX_REQUEST_BYTES)]);
         PutRequest put = PutRequest.newBuilder().setKey(bytes("k")).setValue(largeValue).build();
         assertRejected(
                 INVALID_ARGUMENT, "etcdserver: request is too large", () -> server.kv.put(put));
@@ -343,47 +344,44 @@ class KvServiceTest {
     @Test
     @Tag("KV-24")
     @Tag("ER-62")
-    void cancelledReadIsNotExecuted() {
+    void cancelledReadIsNotExecuted() throws Exception {
         server.kv.put(put("k", "v"));
-        KvService service =
-                new KvService(
-                        server.node,
-                        new AuthInterceptor(server.node, ServiceSettings.DEFAULT.certificateUser()),
-                        ServiceSettings.DEFAULT,
-                        new Responses(server.node),
-                        new ResponseStreamer(
-                                server.node.state(),
-                                new Responses(server.node),
-                                server.node.memory().responses(),
-                                System::nanoTime),
-                        new ReadMetrics(server.metrics, System::nanoTime));
-        RecordingObserver observer = new RecordingObserver();
         Context.CancellableContext callContext = Context.current().withCancellation();
         callContext.cancel(null);
 
-        callContext.run(() -> service.range(get("k"), observer));
-        assertEquals(Status.Code.CANCELLED, observer.status.getCode());
-        assertEquals("etcdserver: request canceled", observer.status.getDescription());
-        service.range(get("k"), observer);
-        assertEquals(Status.Code.OK, observer.status.getCode());
+        Status cancelled = callContext.call(() -> rangeInProcess(get("k")));
+        assertEquals(Status.Code.CANCELLED, cancelled.getCode());
+        assertEquals("etcdserver: request canceled", cancelled.getDescription());
+        assertEquals(Status.Code.OK, rangeInProcess(get("k")).getCode());
     }
 
+    @SuppressWarnings("unchecked") // the types of the Range method
+    private Status rangeInProcess(RangeRequest request) {
+        var range = (ServerMethodDefinition<RangeRequest, RangeResponse>) server.services.getFirst().getMethod(KVGrpc.getRangeMethod().getFullMethodName());
+        var call = new RecordingCall();
+        ServerCall.Listener<RangeRequest> listener = range.getServerCallHandler().startCall(call, new Metadata());
+        listener.onMessage(request);
+        listener.onHalfClose();
+        return call.status;
+}
+
     /** Records the final status and never reports cancellation itself. */
-    private static final class RecordingObserver extends ServerCallStreamObserver<RangeResponse> {
+    private static final class RecordingCall extends ServerCall<RangeRequest, RangeResponse> {
         private Status status;
 
         @Override
-        public void onNext(RangeResponse response) {}
-
-        @Override
-        public void onError(Throwable failure) {
-            status = Status.fromThrowable(failure);
+        public void close(Status status, Metadata trailers) {
+            this.status = status;
         }
 
         @Override
-        public void onCompleted() {
-            status = Status.OK;
-        }
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(RangeResponse message) {}
 
         @Override
         public boolean isCancelled() {
@@ -391,27 +389,9 @@ class KvServiceTest {
         }
 
         @Override
-        public void setOnCancelHandler(Runnable handler) {}
-
-        @Override
-        public void setCompression(String compression) {}
-
-        @Override
-        public boolean isReady() {
-            return true;
+        public MethodDescriptor<RangeRequest, RangeResponse> getMethodDescriptor() {
+            return KVGrpc.getRangeMethod();
         }
-
-        @Override
-        public void setOnReadyHandler(Runnable handler) {}
-
-        @Override
-        public void disableAutoInboundFlowControl() {}
-
-        @Override
-        public void request(int count) {}
-
-        @Override
-        public void setMessageCompression(boolean enable) {}
     }
 
     private static String joinKeys(RangeResponse range) {

@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import io.grpc.Status;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.RangeRequest;
@@ -25,7 +26,6 @@ import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +41,7 @@ class KvTxnTest {
     private static final String DUPLICATE_KEY = "etcdserver: duplicate key given in txn request";
     private static final String KEY_NOT_PROVIDED = "etcdserver: key is not provided";
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
 
     @AfterEach
     void stop() {
@@ -65,7 +65,7 @@ class KvTxnTest {
 
         assertTrue(txn.getSucceeded());
         assertEquals(3, txn.getHeader().getRevision());
-        assertEquals(server.node.memberId(), txn.getHeader().getMemberId());
+        assertEquals(server.node.cluster().memberId(), txn.getHeader().getMemberId());
         ResponseHeader revisionOnlyHeader = ResponseHeader.newBuilder().setRevision(3).build();
         ResponseOp put = txn.getResponses(0);
         assertEquals(revisionOnlyHeader, put.getResponsePut().getHeader());
@@ -258,7 +258,7 @@ class KvTxnTest {
     @Tag("TX-25")
     void readOnlyTxnBypassesRaftLog() {
         server.kv.put(put("k", "v"));
-        long appliedIndex = server.node.appliedIndex();
+        long appliedIndex = server.node.cluster().appliedIndex();
         RangeRequest serializableRange = get("k").toBuilder().setSerializable(true).build();
 
         TxnResponse read = server.kv.txn(txnOf(op(get("k")), op(get("none"))));
@@ -270,10 +270,10 @@ class KvTxnTest {
         assertEquals(1, serializableRead.getResponses(0).getResponseRange().getCount());
         assertTrue(emptyTxnResponse.getSucceeded());
         assertEquals(0, emptyTxnResponse.getResponsesCount());
-        assertEquals(appliedIndex, server.node.appliedIndex());
+        assertEquals(appliedIndex, server.node.cluster().appliedIndex());
         // A nested transaction counts as a write, regardless of its content.
         server.kv.txn(txnOf(op(txnOf(op(get("k"))))));
-        assertEquals(appliedIndex + 1, server.node.appliedIndex());
+        assertEquals(appliedIndex + 1, server.node.cluster().appliedIndex());
     }
 
     @Test
@@ -331,14 +331,14 @@ class KvTxnTest {
             case "past" -> scan.addSuccess(op(read.setRevision(1).build()));
             default -> throw new IllegalArgumentException(kind);
         }
-        long appliedIndex = server.node.appliedIndex();
+        long appliedIndex = server.node.cluster().appliedIndex();
 
         assertRejected(
                 INVALID_ARGUMENT,
                 "etcdserver: txn scans too much data; split it, or use fewer or narrower ranges",
                 () -> server.kv.txn(repeat(scan.build(), 40)));
 
-        assertEquals(appliedIndex, server.node.appliedIndex());
+        assertEquals(appliedIndex, server.node.cluster().appliedIndex());
         assertTrue(server.kv.txn(repeat(scan.build(), 3)).getSucceeded());
         if (kind.equals("filter")) {
             TxnRequest plainRead = txnOf(op(read.clearMaxModRevision().setLimit(1).build()));

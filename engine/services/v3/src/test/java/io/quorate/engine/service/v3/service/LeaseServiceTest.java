@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -26,7 +27,6 @@ import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +43,7 @@ import java.util.concurrent.TimeUnit;
 class LeaseServiceTest {
     private static final String LEASE_NOT_FOUND = "etcdserver: requested lease not found";
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
     @AfterEach
@@ -62,7 +62,7 @@ class LeaseServiceTest {
         assertEquals(2, serverAssignedLease.getTTL());
         assertEquals("", serverAssignedLease.getError());
         assertEquals(1, serverAssignedLease.getHeader().getRevision());
-        assertEquals(server.node.memberId(), serverAssignedLease.getHeader().getMemberId());
+        assertEquals(server.node.cluster().memberId(), serverAssignedLease.getHeader().getMemberId());
         LeaseGrantResponse clientAssignedLease = grant(-77, 60);
         assertEquals(-77, clientAssignedLease.getID());
         assertEquals(60, clientAssignedLease.getTTL());
@@ -219,7 +219,7 @@ class LeaseServiceTest {
     private void assertResponse(long id, long ttl, LeaseKeepAliveResponse response) {
         assertEquals(id, response.getID());
         assertEquals(ttl, response.getTTL());
-        assertEquals(server.node.clusterId(), response.getHeader().getClusterId());
+        assertEquals(server.node.cluster().clusterId(), response.getHeader().getClusterId());
     }
 
     private static final class ResponseRecorder

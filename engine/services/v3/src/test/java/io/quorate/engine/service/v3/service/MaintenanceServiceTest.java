@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import io.grpc.Status;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
@@ -33,7 +34,6 @@ import io.quorate.api.proto.MoveLeaderResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -45,7 +45,7 @@ import java.util.List;
  * Tests the Maintenance service. The expected messages, codes and fields are those of etcd 3.7.3.
  */
 class MaintenanceServiceTest {
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
 
     @AfterEach
     void stop() {
@@ -214,7 +214,7 @@ class MaintenanceServiceTest {
                 Status.Code.FAILED_PRECONDITION,
                 "etcdserver: bad leader transferee",
                 () -> moveLeader(1234));
-        assertEquals(MoveLeaderResponse.getDefaultInstance(), moveLeader(server.node.memberId()));
+        assertEquals(MoveLeaderResponse.getDefaultInstance(), moveLeader(server.node.cluster().memberId()));
     }
 
     private MoveLeaderResponse moveLeader(long targetId) {

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Context;
@@ -22,7 +23,6 @@ import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +41,7 @@ class RangeStreamSenderTest {
     private static final int KEY_COUNT = 100;
 
     private final TestServer server =
-            new TestServer(ServiceSettings.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
+            new TestServer(Configuration.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
 
     @AfterEach
     void stop() {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.CallOptions;
@@ -45,7 +46,6 @@ import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
 
@@ -83,7 +83,7 @@ class RequestPoliciesTest {
         MetricRegistry metrics = new MetricRegistry();
         server =
                 new TestServer(
-                        ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST),
+                        Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST),
                         new RequestPolicies(
                                 Optional.of(
                                         new AuditTrail(

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Context;
@@ -20,7 +21,6 @@ import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +44,7 @@ import java.util.concurrent.atomic.AtomicReference;
 class SnapshotSenderTest {
     private static final int BLOB_BYTES = 32 << 10;
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
 
     @TempDir Path directory;
 
@@ -115,13 +115,13 @@ class SnapshotSenderTest {
             assertEquals("3.7.0", text(readValue(file, "cluster", "clusterVersion")));
             assertEquals(
                     "{\"voters\":["
-                            + Long.toUnsignedString(server.node.memberId())
+                            + Long.toUnsignedString(server.node.cluster().memberId())
                             + "],\"auto_leave\":false}",
                     text(readValue(file, "meta", "confState")));
             assertArrayEquals(
-                    longBytes(server.node.appliedIndex()),
+                    longBytes(server.node.cluster().appliedIndex()),
                     readValue(file, "meta", "consistent_index"));
-            assertArrayEquals(longBytes(server.node.term()), readValue(file, "meta", "term"));
+            assertArrayEquals(longBytes(server.node.cluster().term()), readValue(file, "meta", "term"));
         }
     }
 

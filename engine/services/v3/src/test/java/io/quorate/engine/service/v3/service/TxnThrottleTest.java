@@ -10,12 +10,14 @@ import static io.quorate.engine.service.v3.TestRequests.txnOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.grpc.Attributes;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
@@ -31,9 +33,9 @@ import java.util.function.Supplier;
 
 /** A transaction is pending while its proposal runs, so the tests nest their proposals. */
 final class TxnThrottleTest {
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final TxnThrottle throttle =
-            new TxnThrottle(server.node, new ScanExecutor(1), Duration.ZERO);
+            new TxnThrottle(server.node.kv(), server.node.auth(), server.node.maintenance().storage(), new ScanExecutor(1), Duration.ZERO);
 
     @BeforeEach
     void putLargeValue() {
@@ -81,11 +83,11 @@ final class TxnThrottleTest {
         assertEquals(
                 "done",
                 throttle.propose(
-                        someRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
+                        someRanges, Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> propose(1, () -> "done")));
         Command.Txn manyRanges = new Command.Txn(comparing(256, empty));
         assertOverloaded(() ->
                 throttle.propose(
-                        manyRanges, Caller.ANONYMOUS, () -> false, () -> propose(1, () -> "done")));
+                        manyRanges, Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> propose(1, () -> "done")));
     }
 
     @Test
@@ -108,7 +110,7 @@ final class TxnThrottleTest {
     }
 
     private String propose(PutRequest put) {
-        return throttle.propose(new Command.Put(put), Caller.ANONYMOUS, () -> false, () -> "done");
+        return throttle.propose(new Command.Put(put), Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> "done");
     }
 
     private static TxnRequest comparing(int count, Compare.Builder compare) {
@@ -142,7 +144,7 @@ final class TxnThrottleTest {
     }
 
     private String propose(TxnRequest txn) {
-        return throttle.propose(new Command.Txn(txn), Caller.ANONYMOUS, () -> false, () -> "done");
+        return throttle.propose(new Command.Txn(txn), Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> "done");
     }
 
     @Test
@@ -151,12 +153,12 @@ final class TxnThrottleTest {
         EtcdException failure =
                 assertThrows(
                         EtcdException.class,
-                        () -> throttle.propose(txn, Caller.ANONYMOUS, () -> true, () -> "done"));
+                        () -> throttle.propose(txn, Caller.ANONYMOUS, server.pipeline.begin(Attributes.EMPTY, Credentials.NONE, () -> true, null), () -> "done"));
         assertEquals(EtcdError.CANCELED, failure.error());
     }
 
     private String propose(int mebibytes, Supplier<String> proposal) {
-        return throttle.propose(scanning(mebibytes), Caller.ANONYMOUS, () -> false, proposal);
+        return throttle.propose(scanning(mebibytes), Caller.ANONYMOUS, server.pipeline.beginInternal(), proposal);
     }
 
     private static Command.Txn scanning(int mebibytes) {

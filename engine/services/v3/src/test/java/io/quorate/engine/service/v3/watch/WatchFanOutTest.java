@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.watch;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Metadata;
@@ -15,7 +16,6 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,7 +36,7 @@ final class WatchFanOutTest {
     @Test
     @Timeout(120)
     void requestsAreServedWhileStreamsThatNeverBlockOccupyAllCarriers() throws Exception {
-        try (var server = new TestServer(ServiceSettings.DEFAULT)) {
+        try (var server = new TestServer(Configuration.DEFAULT)) {
             // Loads the classes of the request.
             server.maintenance.status(StatusRequest.getDefaultInstance());
             for (int i = 0; i < STREAMS; i++) openStream(server);

@@ -12,6 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.state.watch.Watches;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 
@@ -30,8 +32,6 @@ import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
-import io.quorate.engine.service.v3.config.ServiceSettings;
-import io.quorate.engine.state.watch.WatchHub;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -62,10 +62,10 @@ class WatchServiceTest {
 
     private final TestServer server =
             new TestServer(
-                    ServiceSettings.DEFAULT
+                    Configuration.DEFAULT
                             .with(MemberSettings.MAX_REQUEST_BYTES, MAX_REQUEST_BYTES)
                             .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms"));
-    private final WatchHub hub = server.node.state().watches();
+    private final Watches watches = server.node.state().watches();
     private final Optional<NativeGrpcServer> nativeServer;
     private final ManagedChannel channel;
     private final WatchClient client;
@@ -120,9 +120,9 @@ class WatchServiceTest {
     void eventsAndHeadersHaveAllFields() {
         client.createWatch("a");
         WatchResponse created = client.next();
-        assertEquals(server.node.clusterId(), created.getHeader().getClusterId());
-        assertEquals(server.node.memberId(), created.getHeader().getMemberId());
-        assertEquals(server.node.term(), created.getHeader().getRaftTerm());
+        assertEquals(server.node.cluster().clusterId(), created.getHeader().getClusterId());
+        assertEquals(server.node.cluster().memberId(), created.getHeader().getMemberId());
+        assertEquals(server.node.cluster().term(), created.getHeader().getRaftTerm());
         putAndAssertRevision("a", "1", 2);
         putAndAssertRevision("a", "2", 3);
         server.kv.deleteRange(delete("a"));
@@ -377,10 +377,10 @@ class WatchServiceTest {
                 server.kv.put(TestRequests.put("k", value + i));
                 assertEquals(i + 2, client.next().getHeader().getRevision());
             }
-            assertEquals(1, hub.slowWatcherCount());
+            assertEquals(1, watches.slowWatcherCount());
             assertTrue(
-                    hub.pendingEventCount() < writeCount / 2,
-                    hub.pendingEventCount() + " events are pending");
+                    watches.pendingEventCount() < writeCount / 2,
+                    watches.pendingEventCount() + " events are pending");
             slowClient.request(Integer.MAX_VALUE);
             long lastRevision = 1;
             while (lastRevision < writeCount + 1) {
@@ -408,16 +408,16 @@ class WatchServiceTest {
         client.createWatch("a");
         client.expect("0 created @1");
         awaitStreamCount(1);
-        assertEquals(1, hub.watcherCount());
+        assertEquals(1, watches.watcherCount());
     }
 
     /** Waits for the stream count, because the server observes cancellation asynchronously. */
     private void awaitStreamCount(int expected) {
         long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (hub.openStreamCount() != expected && System.nanoTime() < deadline) {
+        while (watches.openStreamCount() != expected && System.nanoTime() < deadline) {
             Thread.onSpinWait();
         }
-        assertEquals(expected, hub.openStreamCount());
+        assertEquals(expected, watches.openStreamCount());
     }
 
     @Test
@@ -425,7 +425,7 @@ class WatchServiceTest {
     void serverStopClosesTheCall() {
         client.createWatch("a");
         client.expect("0 created @1");
-        hub.close();
+        watches.close();
         Status closeStatus = client.awaitCloseStatus();
         assertEquals(Status.Code.UNAVAILABLE, closeStatus.getCode());
         assertEquals("etcdserver: server stopped", closeStatus.getDescription());
@@ -468,12 +468,12 @@ class WatchServiceTest {
                 slowClient.createWatch("k" + i);
             }
             slowClient.expect("0 created @1");
-            assertTrue(hub.watcherCount() < requestCount);
+            assertTrue(watches.watcherCount() < requestCount);
             slowClient.request(Integer.MAX_VALUE);
             for (int i = 1; i < requestCount; i++) {
                 assertEquals(i, slowClient.next().getWatchId());
             }
-            assertEquals(requestCount, hub.watcherCount());
+            assertEquals(requestCount, watches.watcherCount());
         }
     }
 

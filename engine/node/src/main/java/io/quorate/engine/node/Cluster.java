@@ -1,0 +1,179 @@
+package io.quorate.engine.node;
+
+import io.quorate.engine.node.metrics.AppendStatistics;
+import java.util.Base64;
+import io.quorate.engine.state.command.Command;
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.io.IOException;
+import io.quorate.engine.state.MembershipReader;
+import java.util.Optional;
+import java.util.OptionalLong;
+import io.quorate.engine.state.command.Result;
+import com.google.protobuf.ByteString;
+import io.quorate.api.http.client.Request;
+import io.quorate.engine.node.maintenance.PeerHashClient;
+
+/** This member's view of the cluster, and changes to its leadership and membership. Thread-safe. */
+public final class Cluster {
+    private final NodeComponents node;
+
+    Cluster(NodeComponents node) {
+        this.node = node;
+    }
+
+    /** Returns the cluster ID, unsigned. */
+    public long clusterId() {
+        return node.identity.clusterId();
+    }
+
+    /** Returns the member ID, unsigned. */
+    public long memberId() {
+        return node.identity.memberId();
+    }
+
+    /** Returns the current Raft term. */
+    public long term() {
+        return node.replica.term();
+    }
+
+    /** Returns the ID of the leader, or 0 if none is known. */
+    public long leader() {
+        return node.replica.leader();
+    }
+
+    /**
+     * Returns whether this member knows a leader or is within the time allowed for an election.
+     * That time ends two election timeouts after the last contact with the previous leader, which
+     * is how long an etcd follower may still regard it as the leader. A request that requires a
+     * leader is accepted while this is true, and waits for the election like any other.
+     */
+    public boolean expectsLeader() {
+        return leader() != 0
+                || node.replica.hadLeaderContactWithin(2 * electionTimeout().toNanos());
+    }
+
+    /**
+     * Returns the time since this member learned of the latest leader, or empty if it has not seen
+     * one.
+     */
+    public Optional<Duration> leaderAge() {
+        OptionalLong electedAt = node.replica.leaderChangedAt();
+        return electedAt.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        Duration.ofNanos(node.nanoTime.getAsLong() - electedAt.getAsLong()));
+    }
+
+    /** Returns the minimum time without a leader after which this member campaigns. */
+    public Duration electionTimeout() {
+        return node.config.electionTimeout();
+    }
+
+    /** Returns whether this member is a learner in its applied configuration. */
+    public boolean isLearner() {
+        return node.replica.view().conf().learners().contains(node.identity.memberId());
+    }
+
+    /** Returns the highest log index known to be committed. */
+    public long committedIndex() {
+        return node.replica.view().commit();
+    }
+
+    /** Returns the highest log index that is visible to reads. */
+    public long appliedIndex() {
+        return node.replica.applied().index();
+    }
+
+    /** Returns the members and the cluster version in the local state. */
+    public MembershipReader membership() {
+        return node.state.membership();
+    }
+
+    /** Returns the cluster protocol version that this member has applied. */
+    public int protocolVersion() {
+        return node.state.protocol().version();
+    }
+
+    /**
+     * Checks that a membership change does not endanger the quorum, and proposes it. The future
+     * fails with the error of the check, or else completes as for {@link Kv#propose(Command, Caller)}.
+     *
+     * <p>Only the leader knows a learner's progress, so other members forward a promotion to it.
+     * They fail with NO_LEADER if none is elected in time, and with TIMEOUT if it is unreachable.
+     *
+     * @param change a MemberAdd, MemberRemove, MemberUpdate or MemberPromote
+     */
+    public CompletableFuture<Result> reconfigure(Command change) {
+        return reconfigure(change, "");
+    }
+
+    /**
+     * Proposes a membership change like {@link #reconfigure(Command)}.
+     *
+     * @param token the caller's auth token, which the leader verifies if the request is forwarded;
+     *     empty for none
+     */
+    public CompletableFuture<Result> reconfigure(Command change, String token) {
+        return change instanceof Command.MemberPromote promotion
+                ? node.promoter.promote(promotion, token)
+                : node
+                        .reconfigValidator
+                        .validate(change, node.inbox::status)
+                        .thenCompose(_ -> node.proposer.propose(change));
+    }
+
+    /**
+     * Checks whether a learner may be promoted, and changes nothing. Fails with NOT_LEADER,
+     * MEMBER_NOT_FOUND, LEARNER_NOT_READY, NOT_ENOUGH_STARTED or STOPPED.
+     */
+    public CompletableFuture<Void> checkPromotion(long learnerId) {
+        return node.promoter.checkPromotable(new Command.MemberPromote(learnerId));
+    }
+
+    /**
+     * Transfers leadership. The future completes when this member sees the target as leader, or
+     * fails with NOT_LEADER, BAD_LEADER_TRANSFEREE, TIMEOUT_LEADER_TRANSFER or STOPPED.
+     *
+     * @param target the ID of a voting member
+     */
+    public CompletableFuture<Void> moveLeader(long target) {
+        return node.leadershipTransfer.transferTo(target);
+    }
+
+    /**
+     * Tests whether a peer's request comes from a cluster with another identity (ADR 41).
+     *
+     * @param header the value of {@link PeerHashClient#IDENTITY_HEADER}; empty if there is none
+     * @return true also if the value is malformed
+     */
+    public boolean isOtherCluster(String header) {
+        try {
+            return node.identityGate.conflictsWith(
+                    ByteString.copyFrom(Base64.getDecoder().decode(header)));
+        } catch (IllegalArgumentException e) {
+            return true;
+        }
+    }
+
+    /**
+     * Sends a GET request to a peer URL with this member's peer certificate, and returns the
+     * response body. Blocks.
+     *
+     * @param path the path, beginning with a slash
+     * @param timeout the limit for the whole request
+     * @throws IOException if there is no response or its status is not 200
+     */
+    public byte[] getFromPeer(String url, String path, Duration timeout) throws IOException {
+        return node.peerClient.send(
+                url,
+                Request.of("GET", path, timeout)
+                        .withHeader("X-Etcd-Cluster-ID", Long.toHexString(clusterId())));
+    }
+
+    /** Returns the statistics of sent and received append messages. */
+    public AppendStatistics appendStatistics() {
+        return node.appendStatistics;
+    }
+
+}

@@ -1,0 +1,87 @@
+package io.quorate.engine.node;
+
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.command.Command;
+import java.util.concurrent.CompletableFuture;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.KvReader;
+import org.jspecify.annotations.Nullable;
+import io.quorate.engine.node.raft.ProposalTimeline;
+import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.v2store.V2StoreReader;
+import io.quorate.engine.node.proposal.Validated;
+
+/** Proposes commands and reads keys; the equivalent of etcd's {@code RaftKV}. Thread-safe. */
+public final class Kv {
+    private final NodeComponents node;
+
+    Kv(NodeComponents node) {
+        this.node = node;
+    }
+
+
+    /**
+     * Proposes a command. The future completes with the result after the command is applied
+     * locally, or fails with an {@link EtcdException}:
+     *
+     * <ul>
+     *   <li>the error with which the state machine rejected the command;
+     *   <li>NO_SPACE, after the alarm has been raised;
+     *   <li>ADMISSION_DENIED, ADMISSION_FAILED, OVERLOADED, TOO_MANY_REQUESTS or REQUEST_TOO_LARGE,
+     *       in which case nothing was proposed;
+     *   <li>TIMEOUT or STOPPED, in which case the command may still be applied, at most once.
+     * </ul>
+     *
+     * <p>Use {@link Cluster#reconfigure} for membership changes; this method skips the quorum checks.
+     *
+     * @param caller the issuer, whose permissions are checked when the command is applied
+     * @param user the user to report to admission plugins. It differs from the caller's if an API has
+     *     authorized its own user and proposes as root
+     * @param timeline records the stages of the proposal; null if it is not traced
+     */
+    public CompletableFuture<Result> propose(Validated<?> command, Caller caller, String user, @Nullable ProposalTimeline timeline) {
+        return node.admission.propose(command, caller, user, timeline);
+    }
+
+    /** Validates a command and proposes it. The future also fails if the command is invalid. */
+    public CompletableFuture<Result> propose(Command command, Caller caller) {
+        return ProposalValidator.ifValid(command, valid -> propose(valid, caller, caller.user(), null));
+    }
+
+    /** Proposes a command without credentials, which suffices while authentication is disabled. */
+    public CompletableFuture<Result> propose(Command command) {
+        return propose(command, Caller.ANONYMOUS);
+    }
+
+    /**
+     * Returns a future that completes when the local state includes every write acknowledged before
+     * this call, so that a subsequent local read is linearizable. Concurrent calls share one
+     * ReadIndex round. Fails with an {@link EtcdException}: TIMEOUT, OVERLOADED or STOPPED.
+     */
+    public CompletableFuture<Void> readBarrier() {
+        return node.readBarrier();
+    }
+
+    /** Returns the v3 keys and their history in the local state. */
+    public KvReader reader() {
+        return node.state.kv();
+    }
+
+    /** Returns the current revision of the local state. */
+    public long revision() {
+        return node.state.revision();
+    }
+
+    /** Returns the local v2 store, for reads and watches. */
+    public V2StoreReader v2Store() {
+        return node.state.v2Store();
+    }
+
+    /** Returns the maximum size of an encoded proposal, in bytes. */
+    public int maxRequestBytes() {
+        return node.config.get(MAX_REQUEST_BYTES);
+    }
+}

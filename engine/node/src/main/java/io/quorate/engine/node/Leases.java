@@ -1,0 +1,113 @@
+package io.quorate.engine.node;
+
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.command.Command;
+import java.util.concurrent.CompletableFuture;
+import io.quorate.engine.state.LeaseReader;
+import io.quorate.engine.node.lease.LeaseTimeToLive;
+import java.util.List;
+import java.util.Optional;
+import io.quorate.engine.state.command.Result;
+
+
+/** Grants, renews and reads leases. Only the leader knows their remaining TTL. Thread-safe. */
+public final class Leases {
+    private final NodeComponents node;
+
+    Leases(NodeComponents node) {
+        this.node = node;
+    }
+
+    /** Returns the leases and their keys in the local state. */
+    public LeaseReader reader() {
+        return node.state.leases();
+    }
+
+    /**
+     * Grants a lease. The future completes as for {@link Kv#propose(Command, Caller)}.
+     *
+     * @param id the lease ID, or 0 to generate one
+     * @param ttlSeconds the TTL, raised to at least {@link #minTtl}
+     * @param caller the issuer, whose permissions are checked when the grant is applied
+     */
+    public CompletableFuture<Result> grant(long id, long ttlSeconds, Caller caller) {
+        return node.leases.grant(id, ttlSeconds, caller);
+    }
+
+    /** Grants a lease without credentials. See {@link #grant(long, long, Caller)}. */
+    public CompletableFuture<Result> grant(long id, long ttlSeconds) {
+        return grant(id, ttlSeconds, Caller.ANONYMOUS);
+    }
+
+    /** Returns the command that {@link #grant(long, long, Caller)} proposes. */
+    public Command.LeaseGrant newGrant(long id, long ttlSeconds) {
+        return node.leases.newGrant(id, ttlSeconds);
+    }
+
+    /** Returns the minimum lease TTL in seconds, which is 1.5 election timeouts. */
+    public long minTtl() {
+        return node.config.minLeaseTtl();
+    }
+
+    /**
+     * Renews a lease, normally without writing to the log. A follower forwards the request to the
+     * leader. If the lease has expired, the future waits for its revocation. The result reflects
+     * every grant and revocation that was visible on any member before the call.
+     *
+     * @return the TTL in seconds, or 0 if the lease does not exist. Fails with an {@link
+     *     io.quorate.engine.state.model.EtcdException} if no leader responds in time: TIMEOUT,
+     *     TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED
+     */
+    public CompletableFuture<Long> renew(long id) {
+        return node.renewalLimit.start(() -> node.leases.renew(id));
+    }
+
+    /**
+     * Returns the time to live of a lease, or empty if it does not exist. A follower forwards the
+     * request to the leader. The result reflects every change acknowledged before the call, and the
+     * local state is at least as recent when the future completes. Fails with an {@link
+     * io.quorate.engine.state.model.EtcdException} if no leader responds in time: TIMEOUT,
+     * TIMEOUT_WAIT_APPLIED, NO_LEADER, LEADER_CHANGED or STOPPED.
+     */
+    public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
+        return node.readLimit.start(() -> node.leases.timeToLive(id));
+    }
+
+    /** Returns the IDs of the leases in the local state. The leader sorts them by expiry time. */
+    public List<Long> ids() {
+        return node.leases.leaseIds();
+    }
+
+    /**
+     * Handles a renewal that a follower forwarded to {@code POST /leases}. The request and response
+     * bodies are etcd's protobuf messages. The future fails with LEASE_NOT_FOUND, with NOT_LEADER
+     * if this member is not the leader or loses leadership, or as for {@link #renew}.
+     *
+     * @throws IllegalArgumentException if the request is malformed
+     */
+    public CompletableFuture<byte[]> handleRenewal(byte[] request) {
+        return node.leases.handleRenewal(request);
+    }
+
+    /**
+     * Renews the leases of a {@code POST /leases/batch} request from a follower. The future fails
+     * with NOT_LEADER if this member is not the leader.
+     *
+     * @param request up to 4,096 lease IDs, as 64-bit big-endian integers
+     * @return for each lease, in the same encoding and order: its TTL in seconds, 0 if it does not
+     *     exist, or -1 if the follower should retry
+     * @throws IllegalArgumentException if the request is malformed or too large
+     */
+    public CompletableFuture<byte[]> handleRenewalBatch(byte[] request) {
+        return node.leases.handleRenewalBatch(request);
+    }
+
+    /**
+     * Handles a time-to-live query that a follower forwarded to {@code POST /leases/internal}. The
+     * response includes the attached keys if requested. Fails like {@link #handleRenewal}.
+     */
+    public CompletableFuture<byte[]> handleTimeToLive(byte[] request) {
+        return node.leases.handleTimeToLive(request);
+    }
+
+}

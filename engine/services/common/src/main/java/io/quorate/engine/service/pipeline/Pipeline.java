@@ -1,0 +1,81 @@
+package io.quorate.engine.service.pipeline;
+
+import io.grpc.Attributes;
+import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.node.Auth;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.time.InstantSource;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.NodeApi;
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import io.quorate.engine.service.policy.RequestLimiter;
+import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.tracing.RequestTrace;
+import java.security.cert.X509Certificate;
+
+
+/**
+ * The entry point for the requests of all client APIs: gRPC, JSON, v2, the console and service
+ * plugins. It holds what their requests share; the steps are the methods of {@link RequestContext}.
+ * Thread-safe.
+ */
+public final class Pipeline {
+    final Kv kv;
+    final Auth auth;
+    final @Nullable AuditTrail auditTrail;
+    final @Nullable RequestLimiter limiter;
+    final InstantSource clock = InstantSource.system();
+
+    private final Function<X509Certificate, Optional<String>> certificateUser;
+
+    /** Creates a pipeline in which client certificates identify no user. */
+    public Pipeline(NodeApi node, RequestPolicies policies) {
+        this(node, policies, _ -> Optional.empty());
+    }
+
+    /**
+     * Creates a pipeline.
+     *
+     * @param certificateUser maps a verified client certificate to a user name, if it identifies one
+     */
+    public Pipeline(NodeApi node, RequestPolicies policies, Function<X509Certificate, Optional<String>> certificateUser) {
+        this.kv = node.kv();
+        this.auth = node.auth();
+        this.auditTrail = policies.audit().orElse(null);
+        this.limiter = policies.limits().orElse(null);
+        this.certificateUser = certificateUser;
+    }
+
+    /**
+     * Admits a request, for which its listener has reserved memory. Does not block.
+     *
+     * @param connection supplies the client's address and certificate for the audit record
+     * @param isCancelled whether the client has cancelled the request or its deadline has passed
+     * @param trace null if the request is not sampled
+     */
+    public RequestContext begin(Attributes connection, Credentials credentials, BooleanSupplier isCancelled, @Nullable RequestTrace trace) {
+        return new RequestContext(this, connection, credentials, isCancelled, trace);
+    }
+
+    /** Admits a request that is neither cancellable nor traced. */
+    public RequestContext begin(Attributes connection, Credentials credentials) {
+        return begin(connection, credentials, () -> false, null);
+    }
+
+    /** Admits a request that the server makes itself, for no particular client. */
+    public RequestContext beginInternal() {
+        return begin(Attributes.EMPTY, Credentials.NONE);
+    }
+
+    /** Returns whether audit logging is enabled. */
+    public boolean isAuditing() {
+        return auditTrail != null;
+    }
+
+    /** Returns the user that a verified client certificate identifies, if any. */
+    public Optional<String> certificateUser(X509Certificate certificate) {
+        return certificateUser.apply(certificate);
+    }
+}

@@ -1,2 +1,0 @@
-/** The settings that the server passes to the v3 services. */
-package io.quorate.engine.service.v3.config;

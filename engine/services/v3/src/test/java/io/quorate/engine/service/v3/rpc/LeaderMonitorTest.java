@@ -1,0 +1,96 @@
+package io.quorate.engine.service.v3.rpc;
+
+import io.quorate.engine.node.settings.Configuration;
+import java.time.Duration;
+import io.quorate.api.metrics.MetricRegistry;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.watch.WatchService;
+import java.util.concurrent.ForkJoinPool;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.quorate.engine.service.v3.NativeGrpcServer;
+import io.quorate.engine.service.v3.TestRequests;
+import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.WatchClient;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+class LeaderMonitorTest {
+    private volatile boolean hasLeader = true;
+
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
+    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
+
+    /** The interval is so long that the timer never fires; the test triggers each check. */
+    private final LeaderMonitor monitor =
+            new LeaderMonitor(() -> hasLeader, TimeUnit.DAYS.toNanos(1), timer);
+
+    private final NativeGrpcServer grpcServer =
+            new NativeGrpcServer(List.of(monitoredWatchService()));
+    private final ManagedChannel channel = TestServer.newChannel(grpcServer.port());
+
+    private ServerServiceDefinition monitoredWatchService() {
+        var metrics = new MetricRegistry();
+        var watches = new WatchService(server.node.watches(), Configuration.DEFAULT, new Responses(server.node.cluster()), metrics, ForkJoinPool.commonPool(), RandomGenerator.getDefault());
+        return new GrpcPipeline(server.pipeline, new Preconditions(() -> true, () -> true, () -> false, metrics), monitor,
+                method -> new RpcMetrics(method, false, metrics), new SlowRequestLog(Duration.ZERO, System::nanoTime, System.getLogger("test")), Optional.empty())
+                .bind(watches.routes()).getFirst();
+}
+
+    @AfterEach
+    void stop() {
+        channel.shutdownNow();
+        grpcServer.close();
+        server.close();
+        timer.shutdownNow();
+    }
+
+    @Test
+    @Tag("GS-09")
+    @Tag("WA-31")
+    void requireLeaderStreamsCloseAfterThreeLeaderlessTimeouts() {
+        Metadata requireLeaderMetadata = new Metadata();
+        requireLeaderMetadata.put(
+                Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+        try (WatchClient requireLeaderClient =
+                        new WatchClient(channel, requireLeaderMetadata, Integer.MAX_VALUE);
+                WatchClient plainClient = new WatchClient(channel)) {
+            requireLeaderClient.createWatch("a");
+            plainClient.createWatch("a");
+            requireLeaderClient.expect("0 created @1");
+            plainClient.expect("0 created @1");
+            hasLeader = false;
+            monitor.checkLeader();
+            monitor.checkLeader();
+            hasLeader = true;
+            monitor.checkLeader();
+            hasLeader = false;
+            monitor.checkLeader();
+            monitor.checkLeader();
+            server.kv.put(TestRequests.put("a", "1"));
+            requireLeaderClient.expect("0 @2: PUT a=1 2");
+            plainClient.expect("0 @2: PUT a=1 2");
+            assertEquals(1, timer.getQueue().size());
+            monitor.checkLeader();
+            Status closeStatus = requireLeaderClient.awaitCloseStatus();
+            assertEquals(Status.Code.UNAVAILABLE, closeStatus.getCode());
+            assertEquals("etcdserver: no leader", closeStatus.getDescription());
+            server.kv.put(TestRequests.put("a", "2"));
+            plainClient.expect("0 @3: PUT a=2 3");
+            assertFalse(plainClient.closeStatus.isDone());
+        }
+    }
+}
