@@ -254,7 +254,7 @@ final class NodeComponents {
                 new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
 
         // Maintenance. A member that fails the initial corruption check serves no requests.
-        this.maintenance = new MaintenanceOperations(state, this.store::defragment, registry, nanoTime, shutdown::fail);
+        this.maintenance = new MaintenanceOperations(state, writer::defragment, registry, nanoTime, shutdown::fail);
         Optional<TransportFactory> transport = cluster.transportFactory();
         var socketFactory = transport.flatMap(TransportFactory::sslSocketFactory);
         this.peerClient = new PeerHttpClient(timeout, socketFactory);

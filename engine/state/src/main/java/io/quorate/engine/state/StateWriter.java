@@ -325,6 +325,15 @@ public final class StateWriter extends StateReader implements AutoCloseable {
         setEtcdSettings(ownSettings);
     }
 
+    /**
+     * Returns unused space to the file system. May block commits, but never reads. Thread-safe.
+     *
+     * @throws io.quorate.spi.storage.StorageException if the store fails
+     */
+    public void defragment() {
+        state.store.defragment();
+    }
+
     /** Discards uncommitted changes and ends all watches. The store stays open. */
     @Override
     public void close() {

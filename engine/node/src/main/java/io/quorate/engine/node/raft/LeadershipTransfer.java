@@ -41,7 +41,7 @@ public final class LeadershipTransfer {
         this.nanoTime = nanoTime;
     }
 
-    /** Implements {@code Node.moveLeader}. */
+    /** Implements {@code Cluster.moveLeader}. */
     public CompletableFuture<Void> transferTo(long target) {
         if (!isLeader()) {
             return CompletableFuture.failedFuture(EtcdError.NOT_LEADER.exception());
