@@ -5,7 +5,6 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.client.Client;
@@ -21,6 +20,7 @@ import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.state.command.Command;
 
@@ -65,7 +65,8 @@ public final class TestMember implements AutoCloseable {
                         });
         node.ready().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         services =
-                V3Services.create(node.api(),
+                V3Services.create(
+                        node.api(),
                         Configuration.DEFAULT
                                 .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms")
                                 .with(BCRYPT_COST, 4),

@@ -1,12 +1,11 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.auth.Authentication;
-import io.quorate.engine.state.model.Caller;
-import io.quorate.engine.state.command.Command;
-import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.StateReader;
-
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
 
 /** Identifies users and checks their permissions against the local state. Thread-safe. */
 public final class Auth {
@@ -15,7 +14,6 @@ public final class Auth {
     Auth(NodeComponents node) {
         this.node = node;
     }
-
 
     /** Returns the current users and roles, as an immutable snapshot. */
     public AuthState state() {

@@ -1,18 +1,20 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.node.metrics.AppendStatistics;
-import java.util.Base64;
-import io.quorate.engine.state.command.Command;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import java.io.IOException;
-import io.quorate.engine.state.MembershipReader;
-import java.util.Optional;
-import java.util.OptionalLong;
-import io.quorate.engine.state.command.Result;
 import com.google.protobuf.ByteString;
+
 import io.quorate.api.http.client.Request;
 import io.quorate.engine.node.maintenance.PeerHashClient;
+import io.quorate.engine.node.metrics.AppendStatistics;
+import io.quorate.engine.state.MembershipReader;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
 /** This member's view of the cluster, and changes to its leadership and membership. Thread-safe. */
 public final class Cluster {
@@ -61,8 +63,7 @@ public final class Cluster {
         OptionalLong electedAt = node.replica.leaderChangedAt();
         return electedAt.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        Duration.ofNanos(node.nanoTime.getAsLong() - electedAt.getAsLong()));
+                : Optional.of(Duration.ofNanos(node.nanoTime.getAsLong() - electedAt.getAsLong()));
     }
 
     /** Returns the minimum time without a leader after which this member campaigns. */
@@ -97,7 +98,8 @@ public final class Cluster {
 
     /**
      * Checks that a membership change does not endanger the quorum, and proposes it. The future
-     * fails with the error of the check, or else completes as for {@link Kv#propose(Command, Caller)}.
+     * fails with the error of the check, or else completes as for {@link Kv#propose(Command,
+     * Caller)}.
      *
      * <p>Only the leader knows a learner's progress, so other members forward a promotion to it.
      * They fail with NO_LEADER if none is elected in time, and with TIMEOUT if it is unreachable.
@@ -117,8 +119,7 @@ public final class Cluster {
     public CompletableFuture<Result> reconfigure(Command change, String token) {
         return change instanceof Command.MemberPromote promotion
                 ? node.promoter.promote(promotion, token)
-                : node
-                        .reconfigValidator
+                : node.reconfigValidator
                         .validate(change, node.inbox::status)
                         .thenCompose(_ -> node.proposer.propose(change));
     }
@@ -175,5 +176,4 @@ public final class Cluster {
     public AppendStatistics appendStatistics() {
         return node.appendStatistics;
     }
-
 }

@@ -2,17 +2,19 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
-import io.quorate.engine.state.model.Caller;
-import io.quorate.engine.state.command.Command;
-import java.util.concurrent.CompletableFuture;
-import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.KvReader;
-import org.jspecify.annotations.Nullable;
-import io.quorate.engine.node.raft.ProposalTimeline;
 import io.quorate.engine.node.proposal.ProposalValidator;
-import io.quorate.engine.state.command.Result;
-import io.quorate.engine.v2store.V2StoreReader;
 import io.quorate.engine.node.proposal.Validated;
+import io.quorate.engine.node.raft.ProposalTimeline;
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.v2store.V2StoreReader;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.CompletableFuture;
 
 /** Proposes commands and reads keys; the equivalent of etcd's {@code RaftKV}. Thread-safe. */
 public final class Kv {
@@ -21,7 +23,6 @@ public final class Kv {
     Kv(NodeComponents node) {
         this.node = node;
     }
-
 
     /**
      * Proposes a command. The future completes with the result after the command is applied
@@ -35,20 +36,23 @@ public final class Kv {
      *   <li>TIMEOUT or STOPPED, in which case the command may still be applied, at most once.
      * </ul>
      *
-     * <p>Use {@link Cluster#reconfigure} for membership changes; this method skips the quorum checks.
+     * <p>Use {@link Cluster#reconfigure} for membership changes; this method skips the quorum
+     * checks.
      *
      * @param caller the issuer, whose permissions are checked when the command is applied
-     * @param user the user to report to admission plugins. It differs from the caller's if an API has
-     *     authorized its own user and proposes as root
+     * @param user the user to report to admission plugins. It differs from the caller's if an API
+     *     has authorized its own user and proposes as root
      * @param timeline records the stages of the proposal; null if it is not traced
      */
-    public CompletableFuture<Result> propose(Validated<?> command, Caller caller, String user, @Nullable ProposalTimeline timeline) {
+    public CompletableFuture<Result> propose(
+            Validated<?> command, Caller caller, String user, @Nullable ProposalTimeline timeline) {
         return node.admission.propose(command, caller, user, timeline);
     }
 
     /** Validates a command and proposes it. The future also fails if the command is invalid. */
     public CompletableFuture<Result> propose(Command command, Caller caller) {
-        return ProposalValidator.ifValid(command, valid -> propose(valid, caller, caller.user(), null));
+        return ProposalValidator.ifValid(
+                command, valid -> propose(valid, caller, caller.user(), null));
     }
 
     /** Proposes a command without credentials, which suffices while authentication is disabled. */

@@ -1,14 +1,14 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.state.model.Caller;
-import io.quorate.engine.state.command.Command;
-import java.util.concurrent.CompletableFuture;
-import io.quorate.engine.state.LeaseReader;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.state.LeaseReader;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.command.Result;
+import io.quorate.engine.state.model.Caller;
+
 import java.util.List;
 import java.util.Optional;
-import io.quorate.engine.state.command.Result;
-
+import java.util.concurrent.CompletableFuture;
 
 /** Grants, renews and reads leases. Only the leader knows their remaining TTL. Thread-safe. */
 public final class Leases {
@@ -109,5 +109,4 @@ public final class Leases {
     public CompletableFuture<byte[]> handleTimeToLive(byte[] request) {
         return node.leases.handleTimeToLive(request);
     }
-
 }

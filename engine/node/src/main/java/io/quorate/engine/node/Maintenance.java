@@ -1,15 +1,16 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.state.model.Alarm;
-import java.util.concurrent.CompletableFuture;
-import io.quorate.engine.state.mvcc.KvHash;
+import io.quorate.engine.node.raft.RaftStatusJson;
+import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.state.KvReader;
-import java.util.List;
-import java.util.Optional;
 import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.StoreHash;
-import io.quorate.engine.node.raft.ReplicaState;
-import io.quorate.engine.node.raft.RaftStatusJson;
+import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.mvcc.KvHash;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Reports this member's status and alarms, and hashes and defragments its store. Thread-safe. */
 public final class Maintenance {

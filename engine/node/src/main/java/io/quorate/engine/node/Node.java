@@ -4,8 +4,6 @@ import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TI
 
 import static java.lang.System.Logger.Level.INFO;
 
-
-import io.quorate.engine.state.watch.Watches;
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.MetricRegistry;
@@ -26,6 +24,7 @@ import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Member;
+import io.quorate.engine.state.watch.Watches;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
@@ -139,7 +138,15 @@ public final class Node implements AutoCloseable {
                 new NodeComponents(
                         config, cluster, log, store, registry, listener, runtime, this::halt);
         var clusterApi = new Cluster(components);
-        this.api = new NodeApi(new Kv(components), state().watches(), new Leases(components), clusterApi, new Auth(components), new Maintenance(components, clusterApi), config.memory());
+        this.api =
+                new NodeApi(
+                        new Kv(components),
+                        state().watches(),
+                        new Leases(components),
+                        clusterApi,
+                        new Auth(components),
+                        new Maintenance(components, clusterApi),
+                        config.memory());
         NodeGauges.register(registry, this);
         components.metrics.reloadStateGauges(clusterApi.memberId(), state());
         this.tickHandle = runtime.ticker().start(config.tick(), this::tick);
@@ -220,8 +227,6 @@ public final class Node implements AutoCloseable {
                         runtime.ticker()));
     }
 
-
-
     /**
      * Proposes a command with root permissions, so that it may revoke any lease. Fails with
      * NOT_LEADER unless this member is the leader of the given term.
@@ -230,19 +235,10 @@ public final class Node implements AutoCloseable {
         return components.proposer.propose(command, term);
     }
 
-
-
-
-
-
     /** Returns the Raft status, captured by the Raft loop. */
     CompletableFuture<RaftStatus> raftStatus() {
         return components.inbox.status();
     }
-
-
-
-
 
     /** Returns the APIs of this member, for the code that assembles the services. */
     public NodeApi api() {
@@ -284,40 +280,10 @@ public final class Node implements AutoCloseable {
         return components.admission;
     }
 
-
-
-
-
-
-
-
-
     /** Returns the whole state for reading, for backups and tests. Services do not get it. */
     public StateReader state() {
         return components.state;
     }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 
     /**
      * Returns a future that completes when this member has published its attributes and knows the

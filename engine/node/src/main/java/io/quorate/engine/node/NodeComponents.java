@@ -6,11 +6,11 @@ import static io.quorate.engine.node.settings.FeatureSettings.WARNING_APPLY_DURA
 import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.SecuritySettings.AUTH_TOKEN;
 
-import io.quorate.engine.node.admission.AdmissionGate;
-import io.quorate.engine.node.admission.EtcdMemberDetector;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.node.admission.AdmissionGate;
+import io.quorate.engine.node.admission.EtcdMemberDetector;
 import io.quorate.engine.node.apply.ApplyLoop;
 import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.apply.Checkpointer;
@@ -177,11 +177,10 @@ final class NodeComponents {
     final PeerHttpClient renewalClient;
 
     private final StateWriter writer;
-    
+
     private final RaftMemory memory;
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
-    
 
     private final PendingProposals pendingProposals;
     private final BackendQuota quota;
@@ -254,7 +253,9 @@ final class NodeComponents {
                 new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
 
         // Maintenance. A member that fails the initial corruption check serves no requests.
-        this.maintenance = new MaintenanceOperations(state, writer::defragment, registry, nanoTime, shutdown::fail);
+        this.maintenance =
+                new MaintenanceOperations(
+                        state, writer::defragment, registry, nanoTime, shutdown::fail);
         Optional<TransportFactory> transport = cluster.transportFactory();
         var socketFactory = transport.flatMap(TransportFactory::sslSocketFactory);
         this.peerClient = new PeerHttpClient(timeout, socketFactory);
@@ -363,8 +364,14 @@ final class NodeComponents {
         this.raftLoop = createRaftLoop(rawNode, storage, snapshots, requestIds.next());
 
         // The path from the client APIs to the proposer.
-        var etcdMembers = new EtcdMemberDetector(memberId, state, peerClient, task -> runtime.workers().execute("etcd-member-probe", task));
-        this.admission = new AdmissionGate(state, etcdMembers, this::readBarrier, proposer::propose);
+        var etcdMembers =
+                new EtcdMemberDetector(
+                        memberId,
+                        state,
+                        peerClient,
+                        task -> runtime.workers().execute("etcd-member-probe", task));
+        this.admission =
+                new AdmissionGate(state, etcdMembers, this::readBarrier, proposer::propose);
 
         // Operations that need more than one proposal.
         this.leadershipTransfer =

@@ -1,7 +1,7 @@
 package io.quorate.engine.node;
 
-import io.quorate.engine.state.watch.Watches;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.state.watch.Watches;
 import io.quorate.engine.v2store.V2StoreReader;
 
 /** Registers the metrics that are read from a running member at each scrape, under etcd's names. */

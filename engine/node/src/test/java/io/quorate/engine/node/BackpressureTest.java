@@ -157,7 +157,10 @@ class BackpressureTest {
         try (var member = new TestMember(config, log, store).awaitReady()) {
             await(member.node.kv().propose(new Command.LeaseGrant(7, 3600)));
             for (int i = 0; i < 20; i++) {
-                await(member.node.kv().propose(new Command.Put(bytes("k" + i + VALUE), new byte[0], 7)));
+                await(
+                        member.node
+                                .kv()
+                                .propose(new Command.Put(bytes("k" + i + VALUE), new byte[0], 7)));
             }
             store.failCommitsWith(new StorageException.NoSpaceException("full", null));
             await(member.put("small", "v"));

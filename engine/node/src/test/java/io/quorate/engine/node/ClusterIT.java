@@ -317,10 +317,14 @@ final class ClusterIT {
             List<Replica> followers = cluster.followers();
             // Nothing commits, but the followers still respond to heartbeats.
             followers.forEach(follower -> logs.get(follower.name).stall());
-            CompletableFuture<Result> first = leader.node.cluster().reconfigure(addLearnerCommand(7));
-            TestCluster.until(() -> leader.log.lastIndex() > leader.node.cluster().committedIndex());
-            CompletableFuture<Result> second = leader.node.cluster().reconfigure(addLearnerCommand(8));
-            TestCluster.until(() -> leader.log.lastIndex() > leader.node.cluster().committedIndex() + 1);
+            CompletableFuture<Result> first =
+                    leader.node.cluster().reconfigure(addLearnerCommand(7));
+            TestCluster.until(
+                    () -> leader.log.lastIndex() > leader.node.cluster().committedIndex());
+            CompletableFuture<Result> second =
+                    leader.node.cluster().reconfigure(addLearnerCommand(8));
+            TestCluster.until(
+                    () -> leader.log.lastIndex() > leader.node.cluster().committedIndex() + 1);
             assertFalse(first.isDone() || second.isDone());
             followers.forEach(follower -> logs.get(follower.name).release());
             TestMember.await(first);

@@ -90,7 +90,9 @@ class CompactedHistoryTest {
 
         assertEquals(EtcdError.NO_SPACE, errorOf(results.get(results.size() - 2)));
         TestCluster.until(() -> !state.alarms().isEmpty());
-        assertEquals(List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)), state.alarms());
+        assertEquals(
+                List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)),
+                state.alarms());
     }
 
     @Test
@@ -103,7 +105,8 @@ class CompactedHistoryTest {
         TestCluster.until(() -> state.revision() > revision);
         long committedIndex = member.node.maintenance().status().committedIndex();
         var _ = member.node.kv().propose(new Command.Compact(revision, false));
-        TestCluster.until(() -> member.node.maintenance().status().committedIndex() > committedIndex);
+        TestCluster.until(
+                () -> member.node.maintenance().status().committedIndex() > committedIndex);
 
         CompletableFuture<Result> put = member.put("large", VALUE.repeat(8));
         store.release();
@@ -155,7 +158,9 @@ class CompactedHistoryTest {
         var _ = proposeInOneBatch(commands);
 
         TestCluster.until(() -> !state.alarms().isEmpty());
-        assertEquals(List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)), state.alarms());
+        assertEquals(
+                List.of(new Alarm(member.node.cluster().memberId(), Alarm.NOSPACE)),
+                state.alarms());
     }
 
     private List<Command> overwritesAndCompactions(int count) {

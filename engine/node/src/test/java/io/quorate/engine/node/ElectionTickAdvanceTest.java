@@ -138,7 +138,8 @@ final class ElectionTickAdvanceTest {
         // From now on the leader sends only heartbeats, and only when it is ticked.
         members.values().forEach(member -> TestMember.await(member.node.ready()));
         a.tick();
-        TestCluster.until(() -> b.node.cluster().appliedIndex() == a.node.cluster().committedIndex());
+        TestCluster.until(
+                () -> b.node.cluster().appliedIndex() == a.node.cluster().committedIndex());
         network.awaitDelivery(b.node.cluster().memberId());
         long term = a.node.cluster().term();
         b.poll();

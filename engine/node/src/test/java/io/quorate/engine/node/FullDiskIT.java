@@ -87,7 +87,10 @@ class FullDiskIT {
         tickUntil(
                 member,
                 () -> {
-                    await(member.node.kv().propose(new Command.ClearAlarm(noSpaceAlarm(member.node))));
+                    await(
+                            member.node
+                                    .kv()
+                                    .propose(new Command.ClearAlarm(noSpaceAlarm(member.node))));
                     return member.node.maintenance().alarms().isEmpty();
                 });
     }
@@ -267,9 +270,14 @@ class FullDiskIT {
             assertEquals(EtcdError.NO_SPACE, errorOf(leader.put("x", "y")));
 
             simulatedLogOf(fullReplica).freeSpace();
-            until(() -> fullReplica.node.cluster().appliedIndex() >= leader.node.cluster().appliedIndex());
+            until(() ->
+                    fullReplica.node.cluster().appliedIndex()
+                            >= leader.node.cluster().appliedIndex());
             until(() -> {
-                await(leader.node.kv().propose(new Command.ClearAlarm(noSpaceAlarm(fullReplica.node))));
+                await(
+                        leader.node
+                                .kv()
+                                .propose(new Command.ClearAlarm(noSpaceAlarm(fullReplica.node))));
                 return fullReplica.node.maintenance().alarms().isEmpty();
             });
             await(leader.put("x", "y"));
@@ -355,13 +363,20 @@ class FullDiskIT {
             Replica fullReplica = cluster.followers().getFirst();
             simulatedLogOf(fullReplica).fillDisk();
             await(leader.put("k", "v"));
-            until(() -> fullReplica.node.maintenance().alarms().contains(noSpaceAlarm(fullReplica.node)));
+            until(() ->
+                    fullReplica
+                            .node
+                            .maintenance()
+                            .alarms()
+                            .contains(noSpaceAlarm(fullReplica.node)));
             for (int i = 0; i < missedEntries; i++) {
                 await(proposeEmptyDelete(leader));
             }
             int batchesBefore = simulatedLogOf(fullReplica).batchSizes().size();
             simulatedLogOf(fullReplica).freeSpace();
-            until(() -> fullReplica.node.cluster().appliedIndex() >= leader.node.cluster().committedIndex());
+            until(() ->
+                    fullReplica.node.cluster().appliedIndex()
+                            >= leader.node.cluster().committedIndex());
             int newBatchCount = simulatedLogOf(fullReplica).batchSizes().size() - batchesBefore;
             assertTrue(
                     newBatchCount < missedEntries / 10,
@@ -393,7 +408,8 @@ class FullDiskIT {
             assertTrue(store.applied().index() < member.node.cluster().appliedIndex());
 
             store.failCommitsWith(null);
-            tickUntil(member, () -> store.applied().index() == member.node.cluster().appliedIndex());
+            tickUntil(
+                    member, () -> store.applied().index() == member.node.cluster().appliedIndex());
             disarmAlarms(member);
             await(member.put("x", "y"));
         }

@@ -51,7 +51,8 @@ final class LaggingStateTest {
             await(leader.put("key", "after"));
             var existingCluster =
                     new ExistingCluster(
-                            leader.node.cluster().clusterId(), leader.node.state().membership().members());
+                            leader.node.cluster().clusterId(),
+                            leader.node.state().membership().members());
             var log = new SimulatedLog();
             try (Replica learner =
                     cluster.startAdded(
@@ -109,14 +110,17 @@ final class LaggingStateTest {
                         EtcdException.class,
                         () -> await(originalReplica.node.kv().propose(removeLastVoter)));
                 await(
-                        originalReplica.node.kv().propose(
-                                new Command.MemberAdd(
-                                        new Member(
-                                                7,
-                                                "",
-                                                List.of("http://member:7"),
-                                                List.of(),
-                                                false))));
+                        originalReplica
+                                .node
+                                .kv()
+                                .propose(
+                                        new Command.MemberAdd(
+                                                new Member(
+                                                        7,
+                                                        "",
+                                                        List.of("http://member:7"),
+                                                        List.of(),
+                                                        false))));
                 originalReplica.node.skipLeadershipTransfer();
             }
             for (long index = 0; index <= log.lastIndex(); index++) {

@@ -88,10 +88,12 @@ class LeaseExpiryTest {
         grant(7, 10);
         member.advanceClock(Duration.ofMillis(6_300));
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 3)), await(member.node.leases().timeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 3)),
+                await(member.node.leases().timeToLive(7)));
         assertEquals(10, await(member.node.leases().renew(7)));
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 10)), await(member.node.leases().timeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 10)),
+                await(member.node.leases().timeToLive(7)));
         member.advanceClock(Duration.ofMillis(9_900));
         await(member.node.kv().readBarrier());
         assertTrue(member.node.state().leases().get(7).isPresent());
@@ -108,7 +110,8 @@ class LeaseExpiryTest {
         CompletableFuture<Long> lateRenewal = member.node.leases().renew(7);
         assertFalse(lateRenewal.isDone());
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 0)), await(member.node.leases().timeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 0)),
+                await(member.node.leases().timeToLive(7)));
         log.release();
         assertEquals(0, await(lateRenewal));
     }
@@ -151,7 +154,8 @@ class LeaseExpiryTest {
         member.advanceClock(Duration.ofSeconds(9));
         restart(TestMember.CONFIG);
         assertEquals(
-                Optional.of(new LeaseTimeToLive(7, 10, 11)), await(member.node.leases().timeToLive(7)));
+                Optional.of(new LeaseTimeToLive(7, 10, 11)),
+                await(member.node.leases().timeToLive(7)));
         member.advanceClock(Duration.ofSeconds(10).plus(ELECTION_TIMEOUT));
         awaitCondition(() -> member.node.state().leases().get(7).isEmpty());
     }
@@ -248,7 +252,10 @@ class LeaseExpiryTest {
         long[] expiriesBySecond = new long[20];
         for (int id = 1; id <= leaseCount; id++) {
             expiriesBySecond[
-                    (int) await(member.node.leases().timeToLive(id)).orElseThrow().remainingTtl()]++;
+                    (int)
+                            await(member.node.leases().timeToLive(id))
+                                    .orElseThrow()
+                                    .remainingTtl()]++;
         }
         assertEquals(750, expiriesBySecond[11]);
         assertEquals(750, expiriesBySecond[12]);

@@ -153,8 +153,11 @@ class NoSpaceRecoveryIT {
                         () -> proposeAll(deletions.size(), deletions::get),
                         () ->
                                 await(
-                                        member.node.kv().propose(
-                                                new Command.Compact(state().revision(), false))),
+                                        member.node
+                                                .kv()
+                                                .propose(
+                                                        new Command.Compact(
+                                                                state().revision(), false))),
                         () -> member.node.maintenance().defragment(),
                         () -> await(member.node.kv().propose(new Command.ClearAlarm(alarm))));
         for (Runnable step : steps) {
@@ -219,7 +222,10 @@ class NoSpaceRecoveryIT {
     /** Proposes commands concurrently, and returns how many did not fail with NO_SPACE. */
     private int proposeBatch(int from, int to, IntFunction<Command> commands) {
         var futures =
-                IntStream.range(from, to).mapToObj(commands).map(member.node.kv()::propose).toList();
+                IntStream.range(from, to)
+                        .mapToObj(commands)
+                        .map(member.node.kv()::propose)
+                        .toList();
         int accepted = 0;
         for (var future : futures) {
             try {

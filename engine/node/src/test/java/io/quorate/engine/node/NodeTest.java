@@ -84,7 +84,9 @@ class NodeTest {
         member.awaitReady();
         assertEquals(1, raftAppliedLag(TestMember.putCommand("k", "v")));
         List<String> urls = List.of("http://localhost:2380");
-        assertEquals(0, raftAppliedLag(new Command.MemberUpdate(member.node.cluster().memberId(), urls)));
+        assertEquals(
+                0,
+                raftAppliedLag(new Command.MemberUpdate(member.node.cluster().memberId(), urls)));
     }
 
     /**
@@ -96,7 +98,8 @@ class NodeTest {
         // Evaluated on the thread that completes the proposal.
         CompletableFuture<Long> lag =
                 member.node
-                        .kv().propose(command)
+                        .kv()
+                        .propose(command)
                         .thenApply(done ->
                                 member.node.cluster().appliedIndex()
                                         - member.node.raftStatus().join().applied());
@@ -352,13 +355,15 @@ class NodeTest {
         member.awaitReady();
         await(member.put("k", "value"));
         await(
-                member.node.kv().propose(
-                        new Command.Txn(
-                                List.of(),
-                                List.of(
-                                        TestMember.putCommand("a", ""),
-                                        TestMember.putCommand("b", "")),
-                                List.of())));
+                member.node
+                        .kv()
+                        .propose(
+                                new Command.Txn(
+                                        List.of(),
+                                        List.of(
+                                                TestMember.putCommand("a", ""),
+                                                TestMember.putCommand("b", "")),
+                                        List.of())));
         long index = member.node.cluster().appliedIndex();
         for (String line :
                 List.of(

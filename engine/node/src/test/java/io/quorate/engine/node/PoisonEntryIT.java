@@ -201,7 +201,9 @@ final class PoisonEntryIT {
         try (var cluster = startCluster()) {
             Node node = cluster.leader().node;
             assertEquals(urls, node.state().membership().members().getFirst().peerUrls());
-            await(node.cluster().reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
+            await(
+                    node.cluster()
+                            .reconfigure(new Command.MemberUpdate(9, List.of("http://nine:2"))));
             assertEquals(
                     List.of("http://nine:2"),
                     node.state().membership().members().getFirst().peerUrls());
@@ -241,7 +243,8 @@ final class PoisonEntryIT {
             await(
                     cluster.leader()
                             .node
-                            .cluster().reconfigure(new Command.MemberUpdate(id, List.of("http://a:1"))));
+                            .cluster()
+                            .reconfigure(new Command.MemberUpdate(id, List.of("http://a:1"))));
         }
     }
 

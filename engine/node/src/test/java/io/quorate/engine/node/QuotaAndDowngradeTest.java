@@ -88,7 +88,10 @@ class QuotaAndDowngradeTest {
                 EtcdError.NO_SPACE,
                 errorOf(member.put("k", "w")),
                 "writes must be rejected until the alarm is disarmed");
-        await(member.node.kv().propose(new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
+        await(
+                member.node
+                        .kv()
+                        .propose(new Command.DeleteRange(TestMember.bytes("k"), new byte[0])));
         assertNull(member.get("k"));
         await(member.node.kv().propose(new Command.ClearAlarm(localAlarm())));
         assertTrue(member.metricsText().contains(series + "0\n"));
@@ -133,8 +136,11 @@ class QuotaAndDowngradeTest {
         assertEquals(EtcdError.NO_SPACE, errorOf(member.put(prefix + 3, "")));
 
         await(
-                member.node.kv().propose(
-                        new Command.DeleteRange(TestMember.bytes("k"), TestMember.bytes("l"))));
+                member.node
+                        .kv()
+                        .propose(
+                                new Command.DeleteRange(
+                                        TestMember.bytes("k"), TestMember.bytes("l"))));
         await(member.node.kv().propose(new Command.Compact(member.node.state().revision(), false)));
         member.node.maintenance().defragment();
         await(member.node.kv().propose(new Command.ClearAlarm(localAlarm())));

@@ -65,7 +65,8 @@ class RestartTest {
             assertEquals("v19", text(restartedMember.get("k1").value()));
             assertEquals(7, restartedMember.get("k1").version());
             assertEquals(21, restartedMember.node.state().revision());
-            assertEquals(3, restartedMember.node.cluster().term(), "each start begins with an election");
+            assertEquals(
+                    3, restartedMember.node.cluster().term(), "each start begins with an election");
         }
     }
 
@@ -147,7 +148,9 @@ class RestartTest {
                                 store.copyAfterCrash(DURABLE_ONLY))
                         .awaitReady()) {
             assertEquals(id, restartedMember.node.cluster().memberId());
-            assertEquals("renamed", restartedMember.node.maintenance().status().members().getFirst().name());
+            assertEquals(
+                    "renamed",
+                    restartedMember.node.maintenance().status().members().getFirst().name());
             assertEquals("v", text(restartedMember.get("k").value()));
         }
     }

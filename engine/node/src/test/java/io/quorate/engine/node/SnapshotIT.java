@@ -166,7 +166,10 @@ final class SnapshotIT {
                 for (Replica follower : cluster.followers()) {
                     int snapshotsBefore = cluster.network.snapshotCountTo(follower.id());
                     isolateUntilLogCompacted(cluster, leader, follower);
-                    await(leader.node.kv().propose(new Command.Compact(leader.revision() - 5, true)));
+                    await(
+                            leader.node
+                                    .kv()
+                                    .propose(new Command.Compact(leader.revision() - 5, true)));
                     cluster.network.rejoin(follower.id());
                     assertTrue(cluster.hashesMatch());
                     assertTrue(cluster.network.snapshotCountTo(follower.id()) > snapshotsBefore);

@@ -123,8 +123,11 @@ class StateMemoryAlarmTest {
                 var permission = new Permission(Permission.READ, new byte[200_000], new byte[0]);
                 await(large.node.kv().propose(new AuthCommand.RoleAdd("role" + i)));
                 await(
-                        large.node.kv().propose(
-                                new AuthCommand.RoleGrantPermission("role" + i, permission)));
+                        large.node
+                                .kv()
+                                .propose(
+                                        new AuthCommand.RoleGrantPermission(
+                                                "role" + i, permission)));
             }
             Command add = new AuthCommand.RoleAdd("extra");
             assertEquals(EtcdError.NO_SPACE, errorOf(large.node.kv().propose(add)));

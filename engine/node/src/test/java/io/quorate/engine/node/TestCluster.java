@@ -297,7 +297,8 @@ public final class TestCluster implements AutoCloseable {
     Replica join(Member addedMember, String name, StorageProvider storage, Path directory) {
         ExistingCluster existingCluster =
                 new ExistingCluster(
-                        leader().node.cluster().clusterId(), leader().node.state().membership().members());
+                        leader().node.cluster().clusterId(),
+                        leader().node.state().membership().members());
         return start(
                 name,
                 addedMember.peerUrls(),
@@ -346,7 +347,8 @@ public final class TestCluster implements AutoCloseable {
                 candidate.node.state().membership().members().stream()
                         .filter(m -> !m.learner())
                         .count();
-        return candidate.node.cluster().leader() == candidate.id() && followerCount > voterCount / 2;
+        return candidate.node.cluster().leader() == candidate.id()
+                && followerCount > voterCount / 2;
     }
 
     /** Returns all members except the leader. */
@@ -372,7 +374,8 @@ public final class TestCluster implements AutoCloseable {
     public boolean hashesMatch() {
         long committedIndex = leader().node.cluster().committedIndex();
         until(() ->
-                replicas.values().stream().allMatch(r -> r.node.cluster().appliedIndex() >= committedIndex));
+                replicas.values().stream()
+                        .allMatch(r -> r.node.cluster().appliedIndex() >= committedIndex));
         return replicas.values().stream().map(r -> r.node.state().kv().hashKv(0)).distinct().count()
                 == 1;
     }

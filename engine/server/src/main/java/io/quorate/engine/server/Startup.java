@@ -1,6 +1,5 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.BackupSettings.BACKUP_MAX_LOG_SIZE;
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
 import static io.quorate.engine.node.settings.FeatureSettings.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES;
@@ -15,6 +14,7 @@ import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 import static io.quorate.engine.server.StartException.runWrappingConfigErrors;
@@ -22,8 +22,6 @@ import static io.quorate.engine.server.StartException.wrapConfigErrors;
 
 import static java.lang.System.Logger.Level.INFO;
 
-import io.quorate.api.tls.x509.CommonName;
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
@@ -31,6 +29,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.tls.x509.CommonName;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
@@ -70,6 +69,7 @@ import io.quorate.engine.server.storage.StartupDefragmenter;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.StorageProvider;
@@ -184,8 +184,15 @@ final class Startup {
         policies.audit().ifPresent(resources::add);
 
         // 5. Serve peers and clients.
-        var pipeline = new Pipeline(node.api(), policies, config.get(CLIENT_CERT_AUTH) ? CommonName::of : _ -> Optional.empty());
-        var routes = new HttpRoutes(node.api(), pipeline,
+        var pipeline =
+                new Pipeline(
+                        node.api(),
+                        policies,
+                        config.get(CLIENT_CERT_AUTH) ? CommonName::of : _ -> Optional.empty());
+        var routes =
+                new HttpRoutes(
+                        node.api(),
+                        pipeline,
                         metrics,
                         config.get(CORS),
                         config.get(HOST_WHITELIST),
@@ -193,7 +200,8 @@ final class Startup {
                         config.storage().backendName(),
                         tracer);
         var services =
-                new ClientServices(config, node.api(), routes, extensions, metrics, pipeline, tracer);
+                new ClientServices(
+                        config, node.api(), routes, extensions, metrics, pipeline, tracer);
         var listeners =
                 resources.add(
                         new ClientListeners(

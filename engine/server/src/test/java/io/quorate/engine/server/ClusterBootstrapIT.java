@@ -238,7 +238,8 @@ final class ClusterBootstrapIT extends ClusterTestBase {
         retryChange(() -> addLearner(first, url.text()));
         var identity =
                 new LogIdentity(
-                        first.node().cluster().clusterId(), memberWithPeerUrl(url.text(), first).getID());
+                        first.node().cluster().clusterId(),
+                        memberWithPeerUrl(url.text(), first).getID());
         first.close();
         ServerConfig joinerConfig = config("b", "b", true);
         writeIdentityOnly(joinerConfig, identity);

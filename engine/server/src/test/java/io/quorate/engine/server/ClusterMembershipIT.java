@@ -328,7 +328,9 @@ final class ClusterMembershipIT extends ClusterTestBase {
         // A stopped member counts as connected until a ping fails.
         String activePeerSample =
                 "\netcd_network_active_peers{Local=\"%x\",Remote=\"%x\"} 1\n"
-                        .formatted(first.node().cluster().memberId(), stoppedMember.node().cluster().memberId());
+                        .formatted(
+                                first.node().cluster().memberId(),
+                                stoppedMember.node().cluster().memberId());
         await(() -> !httpGet(first.clientUrls().getFirst(), "/metrics").contains(activePeerSample));
         assertRejected(
                 "etcdserver: unhealthy cluster",

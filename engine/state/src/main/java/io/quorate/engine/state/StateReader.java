@@ -1,6 +1,5 @@
 package io.quorate.engine.state;
 
-import io.quorate.engine.state.watch.Watches;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.auth.CommandAuthorizer;
@@ -10,6 +9,7 @@ import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.schema.MetaStore;
+import io.quorate.engine.state.watch.Watches;
 import io.quorate.engine.v2store.V2StoreReader;
 import io.quorate.spi.storage.LogPosition;
 

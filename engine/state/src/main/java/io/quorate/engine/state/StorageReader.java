@@ -64,7 +64,6 @@ public final class StorageReader {
                 + state.v2Store.store().memoryBytes();
     }
 
-
     /** Returns whether {@link #view} lacks changes that have been applied. Apply thread only. */
     public boolean hasUncommittedChanges() {
         return state.components.writer().batch().bytes() > 0;

@@ -48,8 +48,8 @@ final class ClockIT {
                     "io/quorate/engine/service/v2/V2Api",
                     "io/quorate/engine/server/offline/KeyTransformer",
                     // Timestamps of audit records.
-"io/quorate/engine/service/pipeline/Pipeline",
-// The console compares the members' clocks.
+                    "io/quorate/engine/service/pipeline/Pipeline",
+                    // The console compares the members' clocks.
                     "io/quorate/engine/service/console/ConsoleRouter",
                     // Backups are restored to, and expire at, an absolute time.
                     "io/quorate/engine/backup/capture/ContinuousBackup",

@@ -426,7 +426,7 @@ class TracingIT {
                         "io.quorate.engine.tracing",
                         "ProposalTimeline$Point",
                         "TimelineRecorder$Tracked",
-                        "OperationSpans" )) {
+                        "OperationSpans")) {
             assertFalse(classes.contains(name), name);
         }
         try (var jars = Files.list(Binaries.home().resolve("lib"))) {

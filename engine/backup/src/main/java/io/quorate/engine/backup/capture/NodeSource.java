@@ -38,7 +38,8 @@ record NodeSource(Node node, RaftLog log) implements BackupSource {
 
     @Override
     public boolean catchUp() {
-        return node.kv().readBarrier()
+        return node.kv()
+                .readBarrier()
                 .handle((done, thrown) -> thrown == null)
                 .completeOnTimeout(false, CATCH_UP_SECONDS, TimeUnit.SECONDS)
                 .join();

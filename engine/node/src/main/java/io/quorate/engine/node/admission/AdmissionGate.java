@@ -64,16 +64,17 @@ public final class AdmissionGate {
         if (chain != null) etcdMembers.tick();
     }
 
-
     /**
-     * Proposes a command if the plugins accept it. The future fails with ADMISSION_DENIED or ADMISSION_FAILED if they do not or if a member runs etcd. See {@code Kv.propose} for the parameters and the other errors.
+     * Proposes a command if the plugins accept it. The future fails with ADMISSION_DENIED or
+     * ADMISSION_FAILED if they do not or if a member runs etcd. See {@code Kv.propose} for the
+     * parameters and the other errors.
      */
     public CompletableFuture<Result> propose(
             Validated<?> valid, Caller caller, String user, @Nullable ProposalTimeline timeline) {
         AdmissionChain plugins = chain;
         if (plugins == null) return proposer.propose(valid, caller, timeline);
         Command command = valid.command();
-List<Write> writes = Writes.of(command);
+        List<Write> writes = Writes.of(command);
         if (writes.isEmpty()) return proposer.propose(valid, caller, timeline);
         return authorize(command, caller)
                 .thenRun(this::requireNoEtcdMember)

@@ -48,11 +48,14 @@ public final class MaintenanceOperations {
     /**
      * Registers the metrics.
      *
-     * @param defragmentStore returns unused space to the file system; may block commits, but never reads
+     * @param defragmentStore returns unused space to the file system; may block commits, but never
+     *     reads
      * @param onFailure stops the member after a storage error
      */
     public MaintenanceOperations(
-            StateReader state, Runnable defragmentStore, MetricRegistry registry,
+            StateReader state,
+            Runnable defragmentStore,
+            MetricRegistry registry,
             LongSupplier nanoTime,
             Consumer<Throwable> onFailure) {
         this.state = state;

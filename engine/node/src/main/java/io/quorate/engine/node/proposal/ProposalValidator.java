@@ -1,8 +1,5 @@
 package io.quorate.engine.node.proposal;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import io.quorate.engine.state.command.Result;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.quorate.api.common.InvalidValueException;
@@ -16,6 +13,7 @@ import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
+import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
@@ -28,12 +26,16 @@ import io.quorate.spi.storage.StorageException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Validates the content of a proposal before it reaches the Raft log. Thread-safe.
  *
- * <p>A proposal enters Raft in two places: {@link Proposer}, which takes only {@link Validated} commands, for all APIs and background tasks of this member, and {@code PeerManager} for proposals that other members forward. The rules do not depend on a member's flags, so a leader accepts whatever its followers
- * accept, provided that it has the memory to decode it.
+ * <p>A proposal enters Raft in two places: {@link Proposer}, which takes only {@link Validated}
+ * commands, for all APIs and background tasks of this member, and {@code PeerManager} for proposals
+ * that other members forward. The rules do not depend on a member's flags, so a leader accepts
+ * whatever its followers accept, provided that it has the memory to decode it.
  *
  * <p>The rules are not evaluated again when an entry is applied. Some members may have stored the
  * effect of an entry that an earlier release accepted, so the others must apply it too.
@@ -74,7 +76,8 @@ public final class ProposalValidator {
     }
 
     /** Starts a proposal if the command is valid, and otherwise returns a failed future. */
-    public static CompletableFuture<Result> ifValid(Command command, Function<Validated<?>, CompletableFuture<Result>> proposal) {
+    public static CompletableFuture<Result> ifValid(
+            Command command, Function<Validated<?>, CompletableFuture<Result>> proposal) {
         Validated<?> valid;
         try {
             valid = validate(command);
@@ -91,8 +94,8 @@ public final class ProposalValidator {
             case Command.DeleteRange delete -> RequestValidator.check(delete);
             case Command.Txn txn -> {
                 RequestValidator.check(txn, maxTxnOps);
- checkNestingDepth(txn, 1);
-}
+                checkNestingDepth(txn, 1);
+            }
             case Command.MemberAdd(Member member) -> {
                 if (MembershipChangeCodec.isReservedId(member.id())) {
                     throw EtcdError.RESERVED_MEMBER_ID.exception();

@@ -95,7 +95,8 @@ public final class Proposer {
      *
      * @param timeline records the stages of the proposal; null if it is not traced
      */
-    public CompletableFuture<Result> propose(Validated<?> command, Caller caller, @Nullable ProposalTimeline timeline) {
+    public CompletableFuture<Result> propose(
+            Validated<?> command, Caller caller, @Nullable ProposalTimeline timeline) {
         return propose(command, caller, ANY_TERM, false, timeline);
     }
 
@@ -104,7 +105,8 @@ public final class Proposer {
      * leader of the given term.
      */
     public CompletableFuture<Result> propose(Command command, long term) {
-        return ProposalValidator.ifValid(command, valid -> propose(valid, state.auth().root(), term, false, null));
+        return ProposalValidator.ifValid(
+                command, valid -> propose(valid, state.auth().root(), term, false, null));
     }
 
     /**
@@ -112,10 +114,12 @@ public final class Proposer {
      * may have been lost; see {@link ProposalRetries}.
      */
     public CompletableFuture<Result> proposeIdempotent(Command command) {
-        return ProposalValidator.ifValid(command, valid -> propose(valid, Caller.ANONYMOUS, ANY_TERM, true, null));
+        return ProposalValidator.ifValid(
+                command, valid -> propose(valid, Caller.ANONYMOUS, ANY_TERM, true, null));
     }
 
-    private CompletableFuture<Result> propose(Validated<?> valid,
+    private CompletableFuture<Result> propose(
+            Validated<?> valid,
             Caller caller,
             long term,
             boolean idempotent,
@@ -124,7 +128,7 @@ public final class Proposer {
             return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
         }
         Command command = valid.command();
-if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
+        if ((caller.isExternal() || command instanceof AuthCommand.ExternalLogin)
                 && state.protocol().isEtcdCompatible()) {
             return CompletableFuture.failedFuture(EtcdError.EXTERNAL_USERS_UNSUPPORTED.exception());
         }

@@ -2,7 +2,6 @@ package io.quorate.engine.node.proposal;
 
 import io.quorate.engine.state.command.Command;
 
-
 /**
  * A command that {@link ProposalValidator} has accepted. The proposer takes nothing else, so a
  * command is validated exactly once, as early as its API needs. Immutable.

@@ -9,13 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.quorate.engine.node.proposal.ProposalValidator;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.TestCluster;
+import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
@@ -191,7 +191,8 @@ class AdmissionGateTest {
         assertEquals(List.of(), reviewed);
 
         assertEquals(
-                EtcdError.ADMISSION_DENIED, errorOf(node.kv().propose(putCommand("own", "1"), alice)));
+                EtcdError.ADMISSION_DENIED,
+                errorOf(node.kv().propose(putCommand("own", "1"), alice)));
         assertEquals("alice", reviewed.getFirst().user());
         assertEquals(List.of("writer"), reviewed.getFirst().roles());
     }
@@ -205,7 +206,12 @@ class AdmissionGateTest {
                 gateThatCatchesUpWith(new AuthCommand.UserRevokeRole("alice", "writer"));
         assertEquals(
                 EtcdError.AUTH_OLD_REVISION,
-                errorOf(gate.propose(ProposalValidator.validate(putCommand("own", "1")), alice, "alice", null)));
+                errorOf(
+                        gate.propose(
+                                ProposalValidator.validate(putCommand("own", "1")),
+                                alice,
+                                "alice",
+                                null)));
     }
 
     @Test
@@ -215,12 +221,18 @@ class AdmissionGateTest {
         AdmissionGate gate = gateThatCatchesUpWith(grant("other"));
         assertEquals(
                 EtcdError.ADMISSION_DENIED,
-                errorOf(gate.propose(ProposalValidator.validate(putCommand("other", "1")), alice, "alice", null)));
+                errorOf(
+                        gate.propose(
+                                ProposalValidator.validate(putCommand("other", "1")),
+                                alice,
+                                "alice",
+                                null)));
     }
 
     private AdmissionGate gateThatCatchesUpWith(Command change) {
         var catchUp = new CompletableFuture<Void>();
-        var caughtUp = catchUp.thenCompose(_ -> node.kv().propose(change, node.state().auth().root()));
+        var caughtUp =
+                catchUp.thenCompose(_ -> node.kv().propose(change, node.state().auth().root()));
         var gate =
                 new AdmissionGate(
                         node.state(),

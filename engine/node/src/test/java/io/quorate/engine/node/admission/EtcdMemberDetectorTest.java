@@ -5,10 +5,10 @@ import static io.quorate.engine.node.TestMember.putCommand;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.TestStorage;
+import io.quorate.engine.node.proposal.ProposalValidator;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -81,7 +81,13 @@ class EtcdMemberDetectorTest {
         runsEtcd.put(3L, true);
         assertEquals(EtcdError.ADMISSION_FAILED, writeAfterProbe());
         assertEquals(
-                PROPOSED, errorOf(gate.propose(ProposalValidator.validate(new Command.LeaseRevoke(7)), Caller.ANONYMOUS, "", null)));
+                PROPOSED,
+                errorOf(
+                        gate.propose(
+                                ProposalValidator.validate(new Command.LeaseRevoke(7)),
+                                Caller.ANONYMOUS,
+                                "",
+                                null)));
         runsEtcd.clear();
         assertEquals(EtcdError.ADMISSION_FAILED, writeAfterProbe());
         runsEtcd.put(3L, false);
@@ -111,7 +117,12 @@ class EtcdMemberDetectorTest {
     }
 
     private EtcdError write() {
-        return errorOf(gate.propose(ProposalValidator.validate(putCommand("a", "1")), Caller.ANONYMOUS, "", null));
+        return errorOf(
+                gate.propose(
+                        ProposalValidator.validate(putCommand("a", "1")),
+                        Caller.ANONYMOUS,
+                        "",
+                        null));
     }
 
     private void apply(Command command) {

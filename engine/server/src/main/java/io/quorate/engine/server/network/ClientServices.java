@@ -13,8 +13,6 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 
-import io.quorate.engine.node.NodeApi;
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.helidon.webserver.http.HttpRouting;
@@ -27,12 +25,14 @@ import io.quorate.api.http.server.filter.FilteredHttpHandler;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.service.discovery.DiscoveryHttpService;
 import io.quorate.engine.service.discovery.TokenLimits;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.V3Services;
 
@@ -147,8 +147,6 @@ public final class ClientServices {
                         (long) config.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES);
     }
 
-
-
     private Optional<DiscoveryHttpService> createDiscoveryService() {
         if (config.get(DISCOVERY_SERVICE_PATH).isEmpty()) return Optional.empty();
         return Optional.of(
@@ -173,7 +171,8 @@ public final class ClientServices {
     private ExtensionHost createExtensionHost(HttpExtensions extensions) {
         return new ExtensionHost(
                 node,
-                metrics, pipeline,
+                metrics,
+                pipeline,
                 () ->
                         new GrpcGateway(
                                 services,
@@ -190,7 +189,7 @@ public final class ClientServices {
      * expects.
      */
     private boolean hasUnusedCertificateUser(HttpRequest request) {
-        if ( !node.auth().state().enabled()) {
+        if (!node.auth().state().enabled()) {
             return false;
         }
         List<Certificate> chain = request.attributes().get(ConnectionAttributes.CERTIFICATES);

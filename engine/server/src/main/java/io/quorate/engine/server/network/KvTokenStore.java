@@ -1,14 +1,13 @@
 package io.quorate.engine.server.network;
 
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.node.Leases;
-import io.quorate.engine.service.pipeline.Pipeline;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.state.watch.Watches;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Leases;
 import io.quorate.engine.service.discovery.TokenStore;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdException;
@@ -18,6 +17,7 @@ import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
+import io.quorate.engine.state.watch.Watches;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -103,8 +103,7 @@ final class KvTokenStore implements TokenStore {
 
     @Override
     public boolean put(String token, String id, String value, boolean mustNotExist) {
-        List<KeyValue> size =
-                kv.reader().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
+        List<KeyValue> size = kv.reader().range(RangeQuery.single(key(token, SIZE_KEY))).kvs();
         long lease = size.isEmpty() ? 0 : size.getFirst().lease();
         return put(key(token, MEMBERS_PREFIX + id), value, lease, mustNotExist);
     }

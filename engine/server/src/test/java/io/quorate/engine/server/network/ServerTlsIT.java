@@ -198,7 +198,10 @@ final class ServerTlsIT {
     private void promoteViaFollower(long learnerId) {
         List<String> names = List.of("a", "b", "c");
         int followerIndex =
-                servers.get(0).node().cluster().leader() == servers.get(0).node().cluster().memberId() ? 1 : 0;
+                servers.get(0).node().cluster().leader()
+                                == servers.get(0).node().cluster().memberId()
+                        ? 1
+                        : 0;
         try (Client client = connect(names.get(followerIndex), servers.get(followerIndex))) {
             ClusterTestBase.retryChange(() -> client.cluster().promote(learnerId));
         }

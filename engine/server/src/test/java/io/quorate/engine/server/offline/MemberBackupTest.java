@@ -110,7 +110,8 @@ class MemberBackupTest {
                     new LiveMember(directory.resolve(sourceDirName + "-all"), "file")) {
                 assertEquals(v2Response, backupMember.v2Request("/foo", ""));
                 assertEquals(hash, backupMember.hashKv());
-                assertNotEquals(memberId, backupMember.server.node().maintenance().status().memberId());
+                assertNotEquals(
+                        memberId, backupMember.server.node().maintenance().status().memberId());
             }
         }
         ConfigException notEmptyError =

@@ -1,9 +1,8 @@
 package io.quorate.engine.state.watch;
 
-
 /**
- * Opens watch streams on v3 keys. This is the readers' side of the {@link WatchHub}, which documents
- * the guarantees; only the apply thread can publish events. Thread-safe.
+ * Opens watch streams on v3 keys. This is the readers' side of the {@link WatchHub}, which
+ * documents the guarantees; only the apply thread can publish events. Thread-safe.
  */
 public final class Watches {
     final WatchHub hub;

@@ -553,7 +553,7 @@ class WatchTest {
 
     @Test
     void metricsCountStreamsWatchersAndEvents() {
-        WatchHub hub = fixture.state.watches();
+        WatchHub hub = fixture.state.watches().hub;
         fixture.put("a", "1");
         client.watch("a", 1);
         client.watch("a", "c", 0);

@@ -1,9 +1,9 @@
 package io.quorate.engine.service.extension;
 
-import io.quorate.engine.node.NodeApi;
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.pipeline.Pipeline;
 
 import java.util.function.Supplier;
 
@@ -24,5 +24,4 @@ public record ExtensionHost(
         Pipeline pipeline,
         Supplier<HttpHandler> v3Gateway,
         int bcryptCost,
-        
         Supplier<ServerInfo> serverInfo) {}

@@ -1,9 +1,9 @@
 package io.quorate.engine.service.extension;
 
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.engine.service.pipeline.Pipeline;
 
 import java.time.Duration;
 import java.util.List;

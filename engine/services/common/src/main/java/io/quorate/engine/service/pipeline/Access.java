@@ -1,6 +1,5 @@
 package io.quorate.engine.service.pipeline;
 
-
 /**
  * Who may make a request while auth is enabled; see {@link RequestContext#require}.
  *

@@ -1,15 +1,18 @@
 package io.quorate.engine.service.pipeline;
 
 import io.grpc.Attributes;
-import java.security.cert.Certificate;
-import io.quorate.api.http.ConnectionAttributes;
-import java.util.List;
 import io.grpc.Metadata;
+import io.quorate.api.http.ConnectionAttributes;
+
 import org.jspecify.annotations.Nullable;
+
+import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.util.List;
 
-
-/** The unverified credentials of a request. A token takes precedence over a certificate. Immutable. */
+/**
+ * The unverified credentials of a request. A token takes precedence over a certificate. Immutable.
+ */
 public final class Credentials {
     /** The credentials of an anonymous client. */
     public static final Credentials NONE = new Credentials(null, null);
@@ -18,11 +21,15 @@ public final class Credentials {
     private static final Metadata.Key<String> TOKEN_HEADER = header("token");
     private static final Metadata.Key<String> AUTHORIZATION_HEADER = header("authorization");
 
-    /** Marks a request from a gRPC gateway, whose certificate identifies the gateway and not the user. */
+    /**
+     * Marks a request from a gRPC gateway, whose certificate identifies the gateway and not the
+     * user.
+     */
     private static final Metadata.Key<String> GATEWAY_HEADER = header("grpcgateway-accept");
 
     /** The headers that {@link #of} reads. */
-    public static final List<Metadata.Key<String>> HEADERS = List.of(TOKEN_HEADER, AUTHORIZATION_HEADER, GATEWAY_HEADER);
+    public static final List<Metadata.Key<String>> HEADERS =
+            List.of(TOKEN_HEADER, AUTHORIZATION_HEADER, GATEWAY_HEADER);
 
     final @Nullable String token;
     final @Nullable X509Certificate certificate;
@@ -42,10 +49,16 @@ public final class Credentials {
         String token = firstValue(headers, TOKEN_HEADER);
         if (token == null) token = firstValue(headers, AUTHORIZATION_HEADER);
         if (token != null) {
-            return new Credentials(token.startsWith(BEARER_PREFIX) ? token.substring(BEARER_PREFIX.length()) : token, null);
+            return new Credentials(
+                    token.startsWith(BEARER_PREFIX)
+                            ? token.substring(BEARER_PREFIX.length())
+                            : token,
+                    null);
         }
         List<Certificate> chain = connection.get(ConnectionAttributes.CERTIFICATES);
-        return chain != null && chain.getFirst() instanceof X509Certificate leaf && !headers.containsKey(GATEWAY_HEADER)
+        return chain != null
+                        && chain.getFirst() instanceof X509Certificate leaf
+                        && !headers.containsKey(GATEWAY_HEADER)
                 ? new Credentials(null, leaf)
                 : NONE;
     }

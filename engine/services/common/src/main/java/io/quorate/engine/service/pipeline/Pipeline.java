@@ -1,20 +1,21 @@
 package io.quorate.engine.service.pipeline;
 
 import io.grpc.Attributes;
-import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.node.Auth;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.time.InstantSource;
 import io.quorate.engine.node.Kv;
 import io.quorate.engine.node.NodeApi;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
+import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.RequestTrace;
-import java.security.cert.X509Certificate;
 
+import org.jspecify.annotations.Nullable;
+
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * The entry point for the requests of all client APIs: gRPC, JSON, v2, the console and service
@@ -38,9 +39,13 @@ public final class Pipeline {
     /**
      * Creates a pipeline.
      *
-     * @param certificateUser maps a verified client certificate to a user name, if it identifies one
+     * @param certificateUser maps a verified client certificate to a user name, if it identifies
+     *     one
      */
-    public Pipeline(NodeApi node, RequestPolicies policies, Function<X509Certificate, Optional<String>> certificateUser) {
+    public Pipeline(
+            NodeApi node,
+            RequestPolicies policies,
+            Function<X509Certificate, Optional<String>> certificateUser) {
         this.kv = node.kv();
         this.auth = node.auth();
         this.auditTrail = policies.audit().orElse(null);
@@ -55,7 +60,11 @@ public final class Pipeline {
      * @param isCancelled whether the client has cancelled the request or its deadline has passed
      * @param trace null if the request is not sampled
      */
-    public RequestContext begin(Attributes connection, Credentials credentials, BooleanSupplier isCancelled, @Nullable RequestTrace trace) {
+    public RequestContext begin(
+            Attributes connection,
+            Credentials credentials,
+            BooleanSupplier isCancelled,
+            @Nullable RequestTrace trace) {
         return new RequestContext(this, connection, credentials, isCancelled, trace);
     }
 

@@ -1,37 +1,37 @@
 package io.quorate.engine.service.pipeline;
 
 import io.grpc.Attributes;
-import io.quorate.spi.audit.AuditRecord;
+import io.grpc.Grpc;
+import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.engine.auth.Authentication;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.node.proposal.Validated;
+import io.quorate.engine.node.raft.ProposalTimeline;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.policy.AuditTrail;
-import io.quorate.engine.state.auth.AuthState;
-import io.quorate.engine.auth.Authentication;
-import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
-import io.quorate.engine.state.model.Caller;
-import java.time.temporal.ChronoUnit;
 import io.quorate.engine.service.policy.ClientInfo;
-import io.quorate.engine.state.command.Command;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import io.quorate.api.http.ConnectionAttributes;
-import java.time.Duration;
-import io.quorate.engine.state.model.EtcdException;
-import io.grpc.Grpc;
-import io.quorate.engine.node.Kv;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.Optional;
-import io.quorate.engine.service.policy.RequestLimiter.Permit;
-import io.quorate.engine.node.raft.ProposalTimeline;
-import io.quorate.engine.node.proposal.ProposalValidator;
-import io.quorate.engine.state.model.RangeQuery;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.tracing.RequestTrace;
+import io.quorate.engine.state.auth.AuthState;
+import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
-import java.util.function.Supplier;
-import io.quorate.engine.node.proposal.Validated;
+import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdException;
+import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.spi.audit.AuditRecord;
 
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * One request or stream, and the steps of the pipeline. The methods are in the order in which a v3
@@ -61,7 +61,12 @@ public final class RequestContext implements AutoCloseable {
     private volatile RequestLimiter.@Nullable Permit rateLimitPermit;
     private volatile boolean closed;
 
-    RequestContext(Pipeline pipeline, Attributes connection, Credentials credentials, BooleanSupplier isCancelled, @Nullable RequestTrace trace) {
+    RequestContext(
+            Pipeline pipeline,
+            Attributes connection,
+            Credentials credentials,
+            BooleanSupplier isCancelled,
+            @Nullable RequestTrace trace) {
         this.pipeline = pipeline;
         this.connection = connection;
         this.credentials = credentials;
@@ -69,7 +74,10 @@ public final class RequestContext implements AutoCloseable {
         this.trace = trace;
     }
 
-    /** Returns whether the client has cancelled the request or its deadline has passed. Does not block. */
+    /**
+     * Returns whether the client has cancelled the request or its deadline has passed. Does not
+     * block.
+     */
     public boolean isCancelled() {
         return isCancelled.getAsBoolean();
     }
@@ -97,7 +105,6 @@ public final class RequestContext implements AutoCloseable {
         return rateLimitPermit != null;
     }
 
-
     /** Charges response bytes to the rate limits, even after {@link #close}. Does not block. */
     public void chargeResponse(long bytes) {
         RequestLimiter.Permit permit = rateLimitPermit;
@@ -124,7 +131,8 @@ public final class RequestContext implements AutoCloseable {
      * is disabled. Each call verifies them again, because tokens expire and roles change during a
      * stream. May wait until this member has applied the entry that issued the token.
      *
-     * @throws EtcdException INVALID_AUTH_TOKEN, or another error of {@link Authentication#resolveCaller}
+     * @throws EtcdException INVALID_AUTH_TOKEN, or another error of {@link
+     *     Authentication#resolveCaller}
      */
     public Caller authenticate() {
         try {
@@ -149,7 +157,9 @@ public final class RequestContext implements AutoCloseable {
     private Caller resolveCaller() {
         AuthState auth = authState();
         if (!auth.enabled()) return Caller.ANONYMOUS;
-        if (credentials.token != null) return await(pipeline.auth.tokens().resolveCaller(credentials.token));
+        if (credentials.token != null) {
+            return await(pipeline.auth.tokens().resolveCaller(credentials.token));
+        }
         return Optional.ofNullable(credentials.certificate)
                 .flatMap(pipeline::certificateUser)
                 .map(user -> new Caller(user, auth.revision()))
@@ -171,7 +181,8 @@ public final class RequestContext implements AutoCloseable {
     }
 
     /**
-     * Names the user if the API has verified a password itself. Grants no permission. Does not block.
+     * Names the user if the API has verified a password itself. Grants no permission. Does not
+     * block.
      *
      * @param name empty for an anonymous client
      */
@@ -185,7 +196,9 @@ public final class RequestContext implements AutoCloseable {
         return known == null ? "" : known.user();
     }
 
-    /** Returns the token, for forwarding to another member; empty if there is none. Does not block. */
+    /**
+     * Returns the token, for forwarding to another member; empty if there is none. Does not block.
+     */
     public String token() {
         return Objects.requireNonNullElse(credentials.token, "");
     }
@@ -196,7 +209,9 @@ public final class RequestContext implements AutoCloseable {
      * @param caller the result of {@link #authenticate}
      */
     public Optional<Duration> remainingSession(Caller caller) {
-        return caller.isExternal() ? Optional.of(await(pipeline.auth.tokens().remainingSession(token()))) : Optional.empty();
+        return caller.isExternal()
+                ? Optional.of(await(pipeline.auth.tokens().remainingSession(token())))
+                : Optional.empty();
     }
 
     // ---- Authorize
@@ -231,14 +246,15 @@ public final class RequestContext implements AutoCloseable {
      * @throws NullPointerException if there was no such check
      */
     public Caller authorizedCaller() {
-        return Objects.requireNonNull(authorizedCaller, "no access check has identified the caller");
+        return Objects.requireNonNull(
+                authorizedCaller, "no access check has identified the caller");
     }
 
     // ---- Propose
 
     /**
-     * Passes a command through the admission plugins, proposes it and waits until it is applied. The
-     * apply loop checks the caller's permission. See {@link Kv#propose} for the errors.
+     * Passes a command through the admission plugins, proposes it and waits until it is applied.
+     * The apply loop checks the caller's permission. See {@link Kv#propose} for the errors.
      */
     public Result propose(Validated<?> command, Caller caller) {
         if (trace == null) return await(pipeline.kv.propose(command, caller, user(), null));
@@ -264,8 +280,8 @@ public final class RequestContext implements AutoCloseable {
     }
 
     /**
-     * Runs a read of the local state if the caller may read a range. Afterwards checks that the auth
-     * revision is unchanged, because the read might otherwise have seen data written after the
+     * Runs a read of the local state if the caller may read a range. Afterwards checks that the
+     * auth revision is unchanged, because the read might otherwise have seen data written after the
      * permission was revoked.
      */
     public <T> T read(RangeQuery query, Supplier<T> read) {
@@ -299,7 +315,8 @@ public final class RequestContext implements AutoCloseable {
     // ---- Audit
 
     /**
-     * Writes an audit record if the audit policy covers the request. Blocks only if {@code event} does.
+     * Writes an audit record if the audit policy covers the request. Blocks only if {@code event}
+     * does.
      *
      * @param isWrite whether the request modifies state, or would have if it had succeeded
      * @param isDenied whether authentication or authorization failed
@@ -309,11 +326,22 @@ public final class RequestContext implements AutoCloseable {
         AuditTrail trail = pipeline.auditTrail;
         if (trail == null || !trail.shouldAudit(isWrite, isDenied)) return;
         AuditEvent details = event.get();
-        ClientInfo client = ClientInfo.of(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), connection.get(ConnectionAttributes.CERTIFICATES));
-        trail.add(new AuditRecord(
-                pipeline.clock.instant().truncatedTo(ChronoUnit.MILLIS),
-                user(), client.certificate(), client.address(), details.method(), details.targets().targets(),
-                details.targets().omittedCount(), details.revision(), details.code(), AuditTargets.truncate(details.error())));
+        ClientInfo client =
+                ClientInfo.of(
+                        connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                        connection.get(ConnectionAttributes.CERTIFICATES));
+        trail.add(
+                new AuditRecord(
+                        pipeline.clock.instant().truncatedTo(ChronoUnit.MILLIS),
+                        user(),
+                        client.certificate(),
+                        client.address(),
+                        details.method(),
+                        details.targets().targets(),
+                        details.targets().omittedCount(),
+                        details.revision(),
+                        details.code(),
+                        AuditTargets.truncate(details.error())));
     }
 
     /** Releases what the request holds of the rate limits. Idempotent. Does not block. */

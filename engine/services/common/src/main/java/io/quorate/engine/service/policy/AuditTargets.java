@@ -1,9 +1,10 @@
 package io.quorate.engine.service.policy;
 
 import com.google.protobuf.ByteString;
-import io.quorate.engine.state.model.ZeroCopyBytes;
+
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.spi.audit.AuditRecord.Target;
 
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.policy;
 
-import java.util.function.Predicate;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.service.policy.RequestLimit.Scope;
@@ -19,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**

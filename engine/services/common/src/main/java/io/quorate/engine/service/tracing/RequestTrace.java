@@ -1,10 +1,7 @@
 package io.quorate.engine.service.tracing;
 
-import java.util.function.Function;
-import java.util.function.LongFunction;
 import io.grpc.Status;
 import io.quorate.engine.node.raft.ProposalTimeline;
-import io.quorate.engine.service.tracing.TraceSpan;
 import io.quorate.engine.state.command.Command;
 
 import org.jspecify.annotations.Nullable;
@@ -13,6 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 
 /** The open spans of one sampled request. Other requests have no trace. Thread-safe. */
 public final class RequestTrace {
@@ -28,8 +27,6 @@ public final class RequestTrace {
     public RequestTrace(TraceSpan serverSpan) {
         this.serverSpan = serverSpan;
     }
-
-
 
     /** Adds the stages of a proposal that has completed. */
     public void addProposal(Command command, ProposalTimeline timeline) {
@@ -60,7 +57,8 @@ public final class RequestTrace {
     }
 
     /** Starts the renewal of a lease, in a span of its own. */
-    public CompletableFuture<Long> timeRenewal(long id, LongFunction<CompletableFuture<Long>> renew) {
+    public CompletableFuture<Long> timeRenewal(
+            long id, LongFunction<CompletableFuture<Long>> renew) {
         TraceSpan span = serverSpan.startOperation("lease_renew");
         if (span == null) return renew.apply(id);
         span.set("id", id);
@@ -73,7 +71,8 @@ public final class RequestTrace {
     }
 
     /** Starts the span of a watcher, as a child of the server span. */
-    public synchronized void startWatch(long watchId, Function<TraceSpan, @Nullable TraceSpan> startChild) {
+    public synchronized void startWatch(
+            long watchId, Function<TraceSpan, @Nullable TraceSpan> startChild) {
         if (ended) return;
         endWatch(watchId);
         TraceSpan span = startChild.apply(serverSpan);
@@ -86,7 +85,9 @@ public final class RequestTrace {
         if (span != null) span.end();
     }
 
-    /** Starts the span of the request's operation as a child of the server span, unless it has one. */
+    /**
+     * Starts the span of the request's operation as a child of the server span, unless it has one.
+     */
     public synchronized void startOperation(Function<TraceSpan, @Nullable TraceSpan> startChild) {
         if (!ended && operationSpan == null) operationSpan = startChild.apply(serverSpan);
     }

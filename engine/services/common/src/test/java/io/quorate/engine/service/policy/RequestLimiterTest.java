@@ -43,10 +43,10 @@ class RequestLimiterTest {
 
     /** A request whose user has the role "batch" if the user name starts with "job". */
     private record FakeRequest(String user, String key, long bytes) implements RequestLimiter.User {
- @Override
- public String name() {
- return user;
- }
+        @Override
+        public String name() {
+            return user;
+        }
 
         @Override
         public boolean hasRole(String role) {
@@ -54,7 +54,12 @@ class RequestLimiterTest {
         }
 
         Optional<Permit> acquireFrom(RequestLimiter limiter) {
-            return limiter.acquire(this, new RequestLimiter.Cost(bytes, prefix -> key.startsWith(new String(prefix, StandardCharsets.UTF_8)), false));
+            return limiter.acquire(
+                    this,
+                    new RequestLimiter.Cost(
+                            bytes,
+                            prefix -> key.startsWith(new String(prefix, StandardCharsets.UTF_8)),
+                            false));
         }
     }
 

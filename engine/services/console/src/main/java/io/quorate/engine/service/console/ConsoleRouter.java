@@ -1,12 +1,11 @@
 package io.quorate.engine.service.console;
 
-import io.quorate.engine.state.KvReader;
-import io.quorate.engine.node.NodeApi;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.HttpResponseWriter;
+import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.console.keys.BusyPrefixesQuery;
 import io.quorate.engine.service.console.keys.ChildrenQuery;
 import io.quorate.engine.service.console.keys.KeyHistoryQuery;
@@ -22,6 +21,7 @@ import io.quorate.engine.service.console.status.MetricsQuery;
 import io.quorate.engine.service.console.status.SupportBundleQuery;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServerInfo;
+import io.quorate.engine.state.KvReader;
 
 import java.time.InstantSource;
 import java.util.List;
@@ -82,9 +82,11 @@ final class ConsoleRouter {
     private static Map<String, QueryHandler> createHandlers(
             ExtensionHost host, ServerInfo serverInfo, InstantSource clock) {
         NodeApi node = host.node();
- KvReader keys = node.kv().reader();
+        KvReader keys = node.kv().reader();
         var metrics = new MetricsQuery(host.metrics());
-        var cluster = new ClusterStatusCollector(node.cluster(), node.maintenance(), node.kv(), serverInfo, metrics, clock);
+        var cluster =
+                new ClusterStatusCollector(
+                        node.cluster(), node.maintenance(), node.kv(), serverInfo, metrics, clock);
         return Map.ofEntries(
                 Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
                 Map.entry(
@@ -96,7 +98,8 @@ final class ConsoleRouter {
                 Map.entry("search", new SearchQuery(keys)),
                 Map.entry("history", new KeyHistoryQuery(keys)),
                 Map.entry("large-prefixes", new LargePrefixesQuery(keys)),
-                Map.entry("busy-prefixes", new BusyPrefixesQuery(keys, node.maintenance().storage())),
+                Map.entry(
+                        "busy-prefixes", new BusyPrefixesQuery(keys, node.maintenance().storage())),
                 Map.entry("leases", new LeasesQuery(node.leases())),
                 Map.entry("queues", new LockQueuesQuery(keys, node.leases().reader())),
                 Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));

@@ -1,8 +1,5 @@
 package io.quorate.engine.service.console;
 
-import io.quorate.engine.service.pipeline.AuditEvent;
-import io.quorate.engine.service.pipeline.Credentials;
-import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.engine.service.console.query.ConsoleException;
@@ -14,6 +11,9 @@ import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.service.console.query.QueryThrottle;
 import io.quorate.engine.service.extension.ExtensionHost;
+import io.quorate.engine.service.pipeline.AuditEvent;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.state.auth.AuthState;
@@ -30,13 +30,12 @@ import java.util.function.LongConsumer;
 /** Runs console queries through the request pipeline. Thread-safe. */
 final class QueryDispatcher {
     private final ExtensionHost host;
-    
+
     private final QueryThrottle throttle =
             new QueryThrottle(System::nanoTime, LockSupport::parkNanos);
 
     QueryDispatcher(ExtensionHost host) {
         this.host = host;
-        
     }
 
     /**
@@ -53,10 +52,13 @@ final class QueryDispatcher {
             QueryArguments arguments,
             BooleanSupplier cancelled,
             LongConsumer reserveMemory) {
-        // Client certificates are ignored, because a browser presents them for requests from any site.
+        // Client certificates are ignored, because a browser presents them for requests from any
+        // site.
         var credentials = Credentials.ofToken(request.header("authorization"));
-        RequestContext context = host.pipeline().begin(request.attributes(), credentials, cancelled, null);
-        try (context; QueryBudget budget = new QueryBudget(throttle, cancelled, reserveMemory)) {
+        RequestContext context =
+                host.pipeline().begin(request.attributes(), credentials, cancelled, null);
+        try (context;
+                QueryBudget budget = new QueryBudget(throttle, cancelled, reserveMemory)) {
             Caller caller = context.authenticate();
             AuthState auth = context.authState();
             auth.requireUser(caller);
@@ -67,9 +69,10 @@ final class QueryDispatcher {
             var query = new QueryContext(arguments, new ConsoleUser(caller, auth), budget);
             byte[] response = JsonEncoder.encode(handler.execute(query));
             context.chargeResponse(response.length);
-// The user may have lost a permission, or auth may have been enabled, while the query
+            // The user may have lost a permission, or auth may have been enabled, while the query
             // ran.
-            if (context.authState().enabled() && (!auth.enabled() || context.authState().revision() != auth.revision())) {
+            if (context.authState().enabled()
+                    && (!auth.enabled() || context.authState().revision() != auth.revision())) {
                 throw new ConsoleException(
                         409, "users or roles changed during the request; try again");
             }
@@ -93,15 +96,27 @@ final class QueryDispatcher {
     }
 
     private static RequestLimiter.Cost cost(byte[] key) {
-        return new RequestLimiter.Cost(key.length, prefix -> KeySpan.prefix(prefix).contains(key), /* hasPriority= */ false);
+        return new RequestLimiter.Cost(
+                key.length,
+                prefix -> KeySpan.prefix(prefix).contains(key),
+                /* hasPriority= */ false);
     }
 
     /** Audits a query. Search terms are omitted, because they may be part of a value. */
-    private static void audit(RequestContext context, HttpRequest request, QueryArguments arguments, int status, String error) {
-        context.audit(/* isWrite= */ false, status == 401 || status == 403, () -> {
-            var targets = new AuditTargets();
-            if (arguments.key().length > 0) targets.addKey(arguments.key());
-            return new AuditEvent("POST " + request.path(), targets, 0, Integer.toString(status), error);
-        });
+    private static void audit(
+            RequestContext context,
+            HttpRequest request,
+            QueryArguments arguments,
+            int status,
+            String error) {
+        context.audit(
+                /* isWrite= */ false,
+                status == 401 || status == 403,
+                () -> {
+                    var targets = new AuditTargets();
+                    if (arguments.key().length > 0) targets.addKey(arguments.key());
+                    return new AuditEvent(
+                            "POST " + request.path(), targets, 0, Integer.toString(status), error);
+                });
     }
 }

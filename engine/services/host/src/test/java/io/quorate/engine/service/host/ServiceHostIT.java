@@ -169,8 +169,9 @@ class ServiceHostIT {
                         .with(SERVICE_PLUGIN, "probe")
                         .with(SERVICE_TIMEOUT, GoDurations.format(timeout))
                         .with(LISTEN_EXTENSION_URLS, "http://127.0.0.1:" + extensionPort);
-        for (var setting : settings.entrySet())
+        for (var setting : settings.entrySet()) {
             config = config.with(SERVICE_SETTING, "probe." + setting);
+        }
         return config;
     }
 

@@ -1,10 +1,10 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.Cluster;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
+import io.quorate.engine.node.Cluster;
 
 /**
  * The {@code X-Etcd-Cluster-ID} header, with which members detect requests from another cluster.

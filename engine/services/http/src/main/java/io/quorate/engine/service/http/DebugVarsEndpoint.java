@@ -1,6 +1,5 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.Maintenance;
 import com.sun.management.UnixOperatingSystemMXBean;
 
 import io.helidon.http.Header;
@@ -12,6 +11,7 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Maintenance;
 
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;

@@ -1,8 +1,5 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.node.Maintenance;
 import io.helidon.http.Status;
 import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
@@ -13,6 +10,9 @@ import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.service.tracing.TraceSpan;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.state.model.Alarm;
@@ -54,7 +54,12 @@ final class HealthEndpoints implements HttpService {
     private final Counter successes;
     private final Counter failures;
 
-    HealthEndpoints(Kv kv, Cluster cluster, Maintenance maintenance, MetricRegistry metrics, Optional<Tracer> tracer) {
+    HealthEndpoints(
+            Kv kv,
+            Cluster cluster,
+            Maintenance maintenance,
+            MetricRegistry metrics,
+            Optional<Tracer> tracer) {
         this.tracer = tracer;
         this.kv = kv;
         this.cluster = cluster;
@@ -250,7 +255,8 @@ final class HealthEndpoints implements HttpService {
     }
 
     private String checkNotCorrupt() {
-        boolean corrupt = maintenance.alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT);
+        boolean corrupt =
+                maintenance.alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT);
         return corrupt ? "alarm activated: CORRUPT" : "";
     }
 

@@ -1,8 +1,5 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.NodeApi;
-import io.quorate.engine.service.pipeline.Pipeline;
-import io.quorate.engine.service.policy.RequestPolicies;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.Status;
 import io.helidon.webserver.http.FilterChain;
@@ -15,6 +12,9 @@ import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 
 import java.time.Clock;
@@ -41,7 +41,16 @@ public final class HttpRoutes {
     private final CorsFilter corsFilter;
 
     /** Creates the routes for a member that accepts any host name. */
-    public HttpRoutes(NodeApi node, MetricRegistry metrics, Set<String> corsOrigins) { this(node, new Pipeline(node, RequestPolicies.NONE), metrics, corsOrigins, ANY_HOST, List.of("etcd"), "", Optional.empty());
+    public HttpRoutes(NodeApi node, MetricRegistry metrics, Set<String> corsOrigins) {
+        this(
+                node,
+                new Pipeline(node, RequestPolicies.NONE),
+                metrics,
+                corsOrigins,
+                ANY_HOST,
+                List.of("etcd"),
+                "",
+                Optional.empty());
     }
 
     /**
@@ -58,7 +67,9 @@ public final class HttpRoutes {
      * @param backend the name of the storage backend, which is reported to other members
      * @param tracer traces the reads of health checks; empty if tracing is disabled
      */
-    public HttpRoutes(NodeApi node, Pipeline pipeline,
+    public HttpRoutes(
+            NodeApi node,
+            Pipeline pipeline,
             MetricRegistry metrics,
             Set<String> corsOrigins,
             Set<String> hostAllowlistFilter,
@@ -67,10 +78,17 @@ public final class HttpRoutes {
             Optional<Tracer> tracer) {
         ProcessMetrics.register(metrics);
         this.versionEndpoint = new VersionEndpoint(node.cluster());
-        this.healthEndpoints = new HealthEndpoints(node.kv(), node.cluster(), node.maintenance(), metrics, tracer);
+        this.healthEndpoints =
+                new HealthEndpoints(node.kv(), node.cluster(), node.maintenance(), metrics, tracer);
         this.membersEndpoints = new MembersEndpoints(node.cluster(), pipeline);
         this.leaseEndpoints = new LeaseEndpoints(node.leases());
-        this.peerProbeEndpoints = new PeerStatusEndpoints(node.kv(), node.cluster(), node.maintenance(), Clock.systemDefaultZone(), backend);
+        this.peerProbeEndpoints =
+                new PeerStatusEndpoints(
+                        node.kv(),
+                        node.cluster(),
+                        node.maintenance(),
+                        Clock.systemDefaultZone(),
+                        backend);
         this.metricsEndpoint = new MetricsEndpoint(metrics);
         this.debugVarsEndpoint = new DebugVarsEndpoint(node.maintenance(), commandLine);
         this.hostAllowlistFilter = new HostAllowlistFilter(hostAllowlistFilter);

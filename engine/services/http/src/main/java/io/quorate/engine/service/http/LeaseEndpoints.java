@@ -1,6 +1,5 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.Leases;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -12,6 +11,7 @@ import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Leases;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
@@ -51,8 +51,7 @@ final class LeaseEndpoints implements HttpService {
     public void routing(HttpRules rules) {
         rules.any("/leases", postOnlyHandler(leases::handleRenewal, PROTOBUF_CONTENT_TYPE));
         rules.any(
-                "/leases/batch",
-                postOnlyHandler(leases::handleRenewalBatch, BINARY_CONTENT_TYPE));
+                "/leases/batch", postOnlyHandler(leases::handleRenewalBatch, BINARY_CONTENT_TYPE));
         rules.any(
                 "/leases/internal",
                 postOnlyHandler(leases::handleTimeToLive, PROTOBUF_CONTENT_TYPE));

@@ -1,10 +1,6 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.service.pipeline.Access;
 import io.grpc.Attributes;
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.service.pipeline.Credentials;
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
@@ -15,7 +11,11 @@ import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.membership.MemberJson;
 import io.quorate.engine.state.model.EtcdError;
@@ -54,8 +54,7 @@ final class MembersEndpoints implements HttpService {
     private void listMembers(ServerRequest request, ServerResponse response) {
         response.header(ClusterIdHeader.of(cluster));
         response.header(
-                ExistingCluster.PROTOCOL_HEADER,
-                Integer.toString(cluster.protocolVersion()));
+                ExistingCluster.PROTOCOL_HEADER, Integer.toString(cluster.protocolVersion()));
         sendMembers(request, response);
     }
 
@@ -113,8 +112,9 @@ final class MembersEndpoints implements HttpService {
     }
 
     private void requireRoot(ServerRequest request) {
-        pipeline.begin(Attributes.EMPTY, Credentials.ofToken(authToken(request))).require(Access.ROOT_LINEARIZABLE);
-}
+        pipeline.begin(Attributes.EMPTY, Credentials.ofToken(authToken(request)))
+                .require(Access.ROOT_LINEARIZABLE);
+    }
 
     /** Returns the token of a request, or an empty string. */
     private static String authToken(ServerRequest request) {

@@ -1,8 +1,5 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.node.Maintenance;
 import io.helidon.http.Header;
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
@@ -15,6 +12,9 @@ import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.state.model.EtcdException;
@@ -57,7 +57,8 @@ final class PeerStatusEndpoints implements HttpService {
      * @param clock supplies the time in probe responses, from which peers estimate clock skew
      * @param backend the name of the storage backend
      */
-    PeerStatusEndpoints(Kv kv, Cluster cluster, Maintenance maintenance, Clock clock, String backend) {
+    PeerStatusEndpoints(
+            Kv kv, Cluster cluster, Maintenance maintenance, Clock clock, String backend) {
         this.kv = kv;
         this.cluster = cluster;
         this.maintenance = maintenance;
@@ -112,9 +113,7 @@ final class PeerStatusEndpoints implements HttpService {
         }
         response.header(TEXT_CONTENT_TYPE);
         PlainResponses.send(
-                request,
-                response,
-                Boolean.toString(cluster.membership().downgrade().enabled()));
+                request, response, Boolean.toString(cluster.membership().downgrade().enabled()));
     }
 
     /**

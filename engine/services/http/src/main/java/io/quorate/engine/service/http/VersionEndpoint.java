@@ -1,11 +1,11 @@
 package io.quorate.engine.service.http;
 
-import io.quorate.engine.node.Cluster;
 import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.config.ServerVersion;
 
 /** Serves {@code GET /version}. */

@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.service.pipeline.Pipeline;
-import io.quorate.engine.service.policy.RequestPolicies;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.metrics.Counter;
@@ -18,6 +16,8 @@ import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -151,7 +151,8 @@ class HttpRoutesTest {
     }
 
     private void raiseAlarm(long member, int type) {
-        node.kv().propose(new Command.RaiseAlarm(new Alarm(member, type)))
+        node.kv()
+                .propose(new Command.RaiseAlarm(new Alarm(member, type)))
                 .orTimeout(30, TimeUnit.SECONDS)
                 .join();
     }
@@ -389,7 +390,12 @@ class HttpRoutesTest {
     void unlistedHostIsRejected() throws Exception {
         node = startNode(singleMemberConfig());
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(node.api(), new Pipeline(node.api(), RequestPolicies.NONE), metrics, HttpRoutes.NO_ORIGINS, Set.of("db.example", "::1"),
+        new HttpRoutes(
+                        node.api(),
+                        new Pipeline(node.api(), RequestPolicies.NONE),
+                        metrics,
+                        HttpRoutes.NO_ORIGINS,
+                        Set.of("db.example", "::1"),
                         List.of("etcd"),
                         "memory",
                         Optional.empty())
@@ -578,7 +584,8 @@ class HttpRoutesTest {
         HttpResponse<String> anonymousResponse = send("POST", "/members/promote/99");
         assertStatusAndBody(500, errorBody, anonymousResponse);
         assertEquals(
-                Long.toHexString(node.cluster().clusterId()), header(anonymousResponse, "x-etcd-cluster-id"));
+                Long.toHexString(node.cluster().clusterId()),
+                header(anonymousResponse, "x-etcd-cluster-id"));
         assertStatusAndBody(500, errorBody, promoteWithToken("unknown.1"));
         assertStatusAndBody(500, errorBody, promoteWithToken(issueToken("alice")));
         assertStatusAndBody(
@@ -599,7 +606,8 @@ class HttpRoutesTest {
 
     private String issueToken(String user) {
         AuthCommand.Authenticate command = node.auth().tokens().newLoginCommand(user);
-        return node.auth().tokens()
+        return node.auth()
+                .tokens()
                 .issueToken(command, (Result.Authenticated) node.kv().propose(command).join());
     }
 

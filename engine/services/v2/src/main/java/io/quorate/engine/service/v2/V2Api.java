@@ -1,12 +1,12 @@
 package io.quorate.engine.service.v2;
 
-import io.quorate.engine.node.NodeApi;
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.JerseyHandler;
 import io.quorate.api.jersey.ResourceSet;
 import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.v2.auth.AccountStore;
 import io.quorate.engine.service.v2.auth.AuthResource;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
@@ -45,8 +45,9 @@ public final class V2Api {
         return of(backend, bcryptCost, new CertificateUserMapper(pipeline::certificateUser));
     }
 
-    static JerseyHandler of(V2Backend backend, int bcryptCost, CertificateUserMapper certificateUsers) {
-return new JerseyHandler(
+    static JerseyHandler of(
+            V2Backend backend, int bcryptCost, CertificateUserMapper certificateUsers) {
+        return new JerseyHandler(
                 PATH,
                 request -> bodyLimit(request, backend),
                 () -> createResources(backend, bcryptCost, certificateUsers));
@@ -59,26 +60,26 @@ return new JerseyHandler(
     }
 
     private static ResourceSet createResources(
-            V2Backend backend,
-            int bcryptCost,
-            CertificateUserMapper certificateUsers) {
+            V2Backend backend, int bcryptCost, CertificateUserMapper certificateUsers) {
         var responses = new JsonResponses(backend);
         var accounts = new AccountStore(backend);
         var passwords = new Passwords(bcryptCost);
         var authorizer =
                 new V2Authorizer(
                         backend, accounts, new CredentialCache(passwords), certificateUsers);
-        var keyService =
-                new KeyService(backend, authorizer );
+        var keyService = new KeyService(backend, authorizer);
         var auditFilter = new AuditFilter(backend);
-return new ResourceSet(
+        return new ResourceSet(
                 List.of(
                         KeysResource.class,
                         MembersResource.class,
                         MachinesResource.class,
                         StatsResource.class,
                         AuthResource.class),
-                List.of(new CleanPathFilter(), new V2ExceptionMapper(backend, responses), auditFilter),
+                List.of(
+                        new CleanPathFilter(),
+                        new V2ExceptionMapper(backend, responses),
+                        auditFilter),
                 List.of(backend, responses, accounts, authorizer, passwords, keyService),
                 new KeysFastPath(backend, keyService, auditFilter));
     }

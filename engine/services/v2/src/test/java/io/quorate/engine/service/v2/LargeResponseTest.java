@@ -31,7 +31,9 @@ class LargeResponseTest {
     void allMemoryIsReleased() {
         try (member) {
             for (MemoryPool pool :
-                    List.of(member.node.api().memory().responses(), member.node.api().memory().connections())) {
+                    List.of(
+                            member.node.api().memory().responses(),
+                            member.node.api().memory().connections())) {
                 assertEquals(0, pool.usedBytes(), pool.name());
             }
         }

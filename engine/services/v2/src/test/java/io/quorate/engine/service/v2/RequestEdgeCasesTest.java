@@ -84,7 +84,8 @@ class RequestEdgeCasesTest {
 
     @Test
     void invalidPeerUrlsAreRejectedWithTheReason() {
-        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.cluster().memberId());
+        String updateSelfRequest =
+                "PUT /v2/members/" + Long.toHexString(member.node.cluster().memberId());
         for (String methodAndPath : new String[] {"POST /v2/members", updateSelfRequest}) {
             assertRejected(methodAndPath + " {\"peerURLs\":[]}", "no valid URLs given");
             assertRejected(methodAndPath + " {}", "no valid URLs given");
@@ -97,7 +98,8 @@ class RequestEdgeCasesTest {
 
     @Test
     void peerUrlsAreTrimmedAndSorted() {
-        String updateSelfRequest = "PUT /v2/members/" + Long.toHexString(member.node.cluster().memberId());
+        String updateSelfRequest =
+                "PUT /v2/members/" + Long.toHexString(member.node.cluster().memberId());
 
         var response =
                 member.send(updateSelfRequest + " {\"peerURLs\":[\"http://b:1 \",\"http://a:1\"]}");

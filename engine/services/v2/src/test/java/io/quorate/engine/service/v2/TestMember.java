@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v2;
 
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.Attributes;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
@@ -15,6 +14,7 @@ import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
 import io.quorate.engine.service.v2.protocol.V2Backend;

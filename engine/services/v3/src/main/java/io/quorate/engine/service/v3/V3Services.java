@@ -5,26 +5,18 @@ import static io.quorate.engine.node.settings.ObservabilitySettings.METRICS;
 import static io.quorate.engine.node.settings.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
 import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.node.settings.Configuration;
-import java.util.function.Function;
-import io.quorate.engine.service.v3.rpc.GrpcPipeline;
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.service.v3.rpc.LeaderMonitor;
-import io.quorate.engine.node.Maintenance;
-import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.engine.node.NodeApi;
-import io.quorate.engine.service.pipeline.Pipeline;
-import io.quorate.engine.service.v3.rpc.Preconditions;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.RpcMetrics;
-import io.quorate.engine.service.v3.rpc.SlowRequestLog;
-import java.util.stream.Stream;
 import io.grpc.ServerServiceDefinition;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
+import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.MemberSettings;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.concurrency.ElectionService;
@@ -32,6 +24,12 @@ import io.quorate.engine.service.v3.concurrency.LockQueue;
 import io.quorate.engine.service.v3.concurrency.LockService;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.rpc.GrpcPipeline;
+import io.quorate.engine.service.v3.rpc.LeaderMonitor;
+import io.quorate.engine.service.v3.rpc.Preconditions;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.RpcMetrics;
+import io.quorate.engine.service.v3.rpc.SlowRequestLog;
 import io.quorate.engine.service.v3.service.AuthService;
 import io.quorate.engine.service.v3.service.ClusterService;
 import io.quorate.engine.service.v3.service.HealthService;
@@ -47,7 +45,9 @@ import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Creates all services of the v3 API for one node. They run on any {@code io.grpc} server that
@@ -65,47 +65,106 @@ public final class V3Services {
      * @param tracer empty if tracing is disabled
      * @param metrics receives the metrics of every method and the quota gauge immediately
      */
-    public static List<ServerServiceDefinition> create(NodeApi node, Pipeline pipeline, Configuration settings, Optional<Tracer> tracer, MetricRegistry metrics) {
-        metrics.gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.", () -> MemberSettings.effectiveQuotaBytes(settings));
+    public static List<ServerServiceDefinition> create(
+            NodeApi node,
+            Pipeline pipeline,
+            Configuration settings,
+            Optional<Tracer> tracer,
+            MetricRegistry metrics) {
+        metrics.gauge(
+                "etcd_server_quota_backend_bytes",
+                "Current backend storage quota size in bytes.",
+                () -> MemberSettings.effectiveQuotaBytes(settings));
         ScheduledExecutorService timer = newTimer();
         Cluster cluster = node.cluster();
         boolean recordLatency = settings.get(METRICS).equals("extensive");
-        var grpc = new GrpcPipeline(
-                pipeline,
-                new Preconditions(() -> cluster.membership().clusterVersion().isPresent(), cluster::expectsLeader, cluster::isLearner, metrics),
-                new LeaderMonitor(cluster::expectsLeader, cluster.electionTimeout().toNanos(), timer),
-                method -> new RpcMetrics(method, recordLatency, metrics),
-                new SlowRequestLog(settings.get(WARNING_UNARY_REQUEST_DURATION), System::nanoTime, LOG),
-                tracer);
+        var grpc =
+                new GrpcPipeline(
+                        pipeline,
+                        new Preconditions(
+                                () -> cluster.membership().clusterVersion().isPresent(),
+                                cluster::expectsLeader,
+                                cluster::isLearner,
+                                metrics),
+                        new LeaderMonitor(
+                                cluster::expectsLeader, cluster.electionTimeout().toNanos(), timer),
+                        method -> new RpcMetrics(method, recordLatency, metrics),
+                        new SlowRequestLog(
+                                settings.get(WARNING_UNARY_REQUEST_DURATION),
+                                System::nanoTime,
+                                LOG),
+                        tracer);
         return grpc.bind(routes(node, settings, metrics, timer));
     }
 
-    /** Creates the services without tracing, auditing, rate limits or certificate authentication. */
-    public static List<ServerServiceDefinition> create(NodeApi node, Configuration settings, MetricRegistry metrics) {
-        return create(node, new Pipeline(node, RequestPolicies.NONE), settings, Optional.empty(), metrics);
+    /**
+     * Creates the services without tracing, auditing, rate limits or certificate authentication.
+     */
+    public static List<ServerServiceDefinition> create(
+            NodeApi node, Configuration settings, MetricRegistry metrics) {
+        return create(
+                node,
+                new Pipeline(node, RequestPolicies.NONE),
+                settings,
+                Optional.empty(),
+                metrics);
     }
 
-    private static List<Route<?, ?>> routes(NodeApi node, Configuration settings, MetricRegistry metrics, ScheduledExecutorService timer) {
+    private static List<Route<?, ?>> routes(
+            NodeApi node,
+            Configuration settings,
+            MetricRegistry metrics,
+            ScheduledExecutorService timer) {
         Kv kv = node.kv();
         Maintenance maintenance = node.maintenance();
         MemoryPool connections = node.memory().connections();
         var responses = new Responses(node.cluster());
-        var streamer = new ResponseStreamer(kv, responses, node.memory().responses(), System::nanoTime);
+        var streamer =
+                new ResponseStreamer(kv, responses, node.memory().responses(), System::nanoTime);
         var readMetrics = new ReadMetrics(metrics, System::nanoTime);
         var passwords = new Passwords(settings.get(BCRYPT_COST));
         int maxTxnOps = settings.get(MAX_TXN_OPS);
-        Function<RequestContext, LockQueue> queues = context -> new LockQueue(kv, node.leases(), node.watches(), maxTxnOps, context);
+        Function<RequestContext, LockQueue> queues =
+                context -> new LockQueue(kv, node.leases(), node.watches(), maxTxnOps, context);
         return Stream.of(
-                new KvService(kv, node.auth(), maintenance, settings, responses, streamer, readMetrics).routes(),
-                new WatchService(node.watches(), settings, responses, metrics, timer, RandomGenerator.getDefault()).routes(),
-                new LeaseService(node.leases(), kv, responses, streamer, connections).routes(),
-                new ClusterService(node.cluster(), responses, InstantSource.system()).routes(),
-                new MaintenanceService(maintenance, node.cluster(), kv, settings, responses, metrics).routes(),
-                new AuthService(node.auth(), kv, passwords, responses, streamer).routes(),
-                new HealthService(() -> maintenance.stallReason().isEmpty(), timer).routes(),
-                new LockService(queues, responses).routes(),
-                new ElectionService(queues, node.watches(), responses, streamer, connections).routes())
-                .flatMap(List::stream).toList();
+                        new KvService(
+                                        kv,
+                                        node.auth(),
+                                        maintenance,
+                                        settings,
+                                        responses,
+                                        streamer,
+                                        readMetrics)
+                                .routes(),
+                        new WatchService(
+                                        node.watches(),
+                                        settings,
+                                        responses,
+                                        metrics,
+                                        timer,
+                                        RandomGenerator.getDefault())
+                                .routes(),
+                        new LeaseService(node.leases(), kv, responses, streamer, connections)
+                                .routes(),
+                        new ClusterService(node.cluster(), responses, InstantSource.system())
+                                .routes(),
+                        new MaintenanceService(
+                                        maintenance,
+                                        node.cluster(),
+                                        kv,
+                                        settings,
+                                        responses,
+                                        metrics)
+                                .routes(),
+                        new AuthService(node.auth(), kv, passwords, responses, streamer).routes(),
+                        new HealthService(() -> maintenance.stallReason().isEmpty(), timer)
+                                .routes(),
+                        new LockService(queues, responses).routes(),
+                        new ElectionService(
+                                        queues, node.watches(), responses, streamer, connections)
+                                .routes())
+                .flatMap(List::stream)
+                .toList();
     }
 
     /** Creates a timer whose thread exits when idle, so that it needs no shutdown. */

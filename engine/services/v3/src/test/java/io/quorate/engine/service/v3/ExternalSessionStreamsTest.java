@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -19,6 +17,8 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderRequest;
 import io.quorate.engine.auth.AuthenticationPlugins;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.Message;
 
 import io.grpc.Attributes;
@@ -37,6 +36,7 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.settings.Configuration;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

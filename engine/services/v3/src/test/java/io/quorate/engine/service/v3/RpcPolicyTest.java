@@ -5,46 +5,49 @@ import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.spi.audit.AuditListener;
-import org.junit.jupiter.api.AfterEach;
-import io.quorate.spi.audit.AuditRecord;
-import io.quorate.engine.service.policy.AuditTrail;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Status;
+import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.AuthEnableRequest;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.AuthUserAddRequest;
 import io.quorate.api.proto.AuthUserGrantRoleRequest;
 import io.quorate.api.proto.AuthenticateRequest;
-import java.io.ByteArrayInputStream;
-import com.google.protobuf.ByteString;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import java.util.Comparator;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import com.google.protobuf.Descriptors.FieldDescriptor;
-import java.io.IOException;
-import java.io.InputStream;
 import io.quorate.api.proto.KVGrpc;
-import java.util.List;
-import java.util.Map;
-import com.google.protobuf.Message;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.quorate.api.metrics.MetricRegistry;
-import java.util.Optional;
-import io.grpc.MethodDescriptor.PrototypeMarshaller;
-import java.util.Queue;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
-import java.nio.charset.StandardCharsets;
-import io.grpc.Status;
+import io.quorate.spi.audit.AuditListener;
+import io.quorate.spi.audit.AuditRecord;
+
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
-import java.util.TreeMap;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
-import io.grpc.MethodDescriptor.MethodType;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Calls every registered RPC while auth is enabled, and compares its access check, rate limit and

@@ -1,7 +1,5 @@
 package io.quorate.engine.service.v3;
 
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -18,6 +16,8 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.runtime.NodeRuntime;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 
@@ -43,7 +43,7 @@ public final class TestServer implements AutoCloseable {
     public final MetricRegistry metrics = new MetricRegistry();
     public final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     public final Node node;
- public final Pipeline pipeline;
+    public final Pipeline pipeline;
     public final List<ServerServiceDefinition> services;
     public final ManagedChannel channel;
     public final KVGrpc.KVBlockingStub kv;
@@ -83,7 +83,7 @@ public final class TestServer implements AutoCloseable {
                                 system.workers()));
         node.ready().orTimeout(60, TimeUnit.SECONDS).join();
         pipeline = new Pipeline(node.api(), policies);
- services = V3Services.create(node.api(), pipeline, settings, tracer, metrics);
+        services = V3Services.create(node.api(), pipeline, settings, tracer, metrics);
         server = startGrpcServer(services, executor);
         channel = newChannel(server.getPort());
         kv = KVGrpc.newBlockingStub(channel);

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
@@ -40,6 +39,7 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.settings.Configuration;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -221,8 +221,10 @@ class V3ServicesTest {
                                 .build()),
                 serializableResponse.getMembersList());
         assertEquals(serializableResponse, linearizableResponse);
-        assertEquals(server.node.cluster().clusterId(), serializableResponse.getHeader().getClusterId());
-        assertEquals(server.node.cluster().memberId(), serializableResponse.getHeader().getMemberId());
+        assertEquals(
+                server.node.cluster().clusterId(), serializableResponse.getHeader().getClusterId());
+        assertEquals(
+                server.node.cluster().memberId(), serializableResponse.getHeader().getMemberId());
         assertEquals(server.node.cluster().term(), serializableResponse.getHeader().getRaftTerm());
         assertEquals(0, serializableResponse.getHeader().getRevision());
     }

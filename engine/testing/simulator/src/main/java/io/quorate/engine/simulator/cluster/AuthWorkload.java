@@ -98,7 +98,8 @@ final class AuthWorkload {
         @Override
         public void run() {
             Node node = incarnation.node();
-            node.kv().propose(command, node.state().auth().root())
+            node.kv()
+                    .propose(command, node.state().auth().root())
                     .whenComplete((result, thrown) -> {
                         if (thrown == null) {
                             workload.acknowledgedCount++;

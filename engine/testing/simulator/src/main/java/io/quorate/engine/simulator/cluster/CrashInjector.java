@@ -130,7 +130,8 @@ public final class CrashInjector {
     }
 
     void onSnapshotReceive(NodeIncarnation sender, NodeIncarnation receiver, long index) {
-        if (receiver.activeSnapshotInstalls > 0 || index <= receiver.node().cluster().committedIndex()) {
+        if (receiver.activeSnapshotInstalls > 0
+                || index <= receiver.node().cluster().committedIndex()) {
             return;
         }
         markReached(sender, Operation.SNAPSHOT, Role.LEADER, Step.RECEIVED);
@@ -232,7 +233,9 @@ public final class CrashInjector {
             Role role =
                     change.subjectId == node.cluster().memberId()
                             ? Role.SUBJECT
-                            : node.cluster().leader() == node.cluster().memberId() ? Role.LEADER : Role.OTHER;
+                            : node.cluster().leader() == node.cluster().memberId()
+                                    ? Role.LEADER
+                                    : Role.OTHER;
             markReached(incarnation, change.operation, role, step);
         });
         memberProgress.changes.values().removeIf(change -> change.step == Step.FLUSHED);

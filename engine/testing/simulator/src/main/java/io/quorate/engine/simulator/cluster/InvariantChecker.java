@@ -190,14 +190,16 @@ final class InvariantChecker {
                                     commit));
         }
         incarnation.lastTerm = term;
-        if (node.cluster().leader() == node.cluster().memberId() && incarnation.lastLeaderTerm != term) {
+        if (node.cluster().leader() == node.cluster().memberId()
+                && incarnation.lastLeaderTerm != term) {
             incarnation.lastLeaderTerm = term;
             checkNewLeader(incarnation, term);
         }
         if (commit > incarnation.lastCommitIndex && incarnation.currentLeaderTerm == term) {
             checkCommitsOwnTerm(incarnation, term, commit);
         }
-        incarnation.currentLeaderTerm = node.cluster().leader() == node.cluster().memberId() ? term : 0;
+        incarnation.currentLeaderTerm =
+                node.cluster().leader() == node.cluster().memberId() ? term : 0;
         incarnation.lastCommitIndex = commit;
         // Bootstrap entries count as committed before they are written. A follower's log may also
         // still hold stale entries, because a truncating write waits until earlier writes are

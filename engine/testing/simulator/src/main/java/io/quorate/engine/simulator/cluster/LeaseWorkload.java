@@ -298,7 +298,8 @@ final class LeaseWorkload {
         }
         probeEpoch = epoch;
         probeApplied =
-                node.kv().propose(new Command.LeaseRevoke(-1), auth.root())
+                node.kv()
+                        .propose(new Command.LeaseRevoke(-1), auth.root())
                         .handle((_, thrown) -> errorOf(thrown) == EtcdError.LEASE_NOT_FOUND);
         member.scheduleReadyLoops();
         if (heldLease != null) renew(member, heldLease, () -> {});

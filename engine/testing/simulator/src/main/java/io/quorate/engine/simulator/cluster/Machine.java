@@ -207,7 +207,8 @@ final class Machine {
                 .filter(Machine::isUp)
                 .map(peer -> peer.incarnation().node())
                 .map(node ->
-                        new ExistingCluster(node.cluster().clusterId(), node.state().membership().members()))
+                        new ExistingCluster(
+                                node.cluster().clusterId(), node.state().membership().members()))
                 .filter(existing -> !existing.members().isEmpty())
                 .findFirst();
     }

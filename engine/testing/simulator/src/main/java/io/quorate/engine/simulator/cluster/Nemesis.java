@@ -342,7 +342,8 @@ public final class Nemesis {
         List<String> urls = List.of(Machine.peerUrl(name));
         long id = MemberIds.joiningMemberId(urls, joinerCount);
         Node node = machine.incarnation().node();
-        node.cluster().reconfigure(new Command.MemberAdd(new Member(id, "", urls, List.of(), learner)));
+        node.cluster()
+                .reconfigure(new Command.MemberAdd(new Member(id, "", urls, List.of(), learner)));
         cluster.scheduler().schedule(randomDurationNanos(), new Join(cluster, name, id));
     }
 
@@ -428,7 +429,10 @@ public final class Nemesis {
         if (stopped || random.nextBoolean()) {
             machine.remountVolume();
         } else if (leader != null && random.nextBoolean()) {
-            leader.incarnation().node().cluster().reconfigure(new Command.MemberRemove(machine.id()));
+            leader.incarnation()
+                    .node()
+                    .cluster()
+                    .reconfigure(new Command.MemberRemove(machine.id()));
             leader.incarnation().scheduleReadyLoops();
         }
     }

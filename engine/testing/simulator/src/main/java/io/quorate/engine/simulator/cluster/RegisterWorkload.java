@@ -221,21 +221,24 @@ final class RegisterWorkload {
                 switch (call.input) {
                     case RegisterModel.Read read -> {
                         long committedIndex = cluster.checker().committedIndex();
-                        yield node.kv().readBarrier()
+                        yield node.kv()
+                                .readBarrier()
                                 .thenApply(ignored -> {
                                     checkReadIsFresh(call.incarnation, committedIndex);
                                     return RegisterModel.Output.observed(read(node, caller, key));
                                 });
                     }
                     case RegisterModel.Write(String value) ->
-                            node.kv().propose(
+                            node.kv()
+                                    .propose(
                                             value == null
                                                     ? new Command.DeleteRange(key, NO_RANGE_END)
                                                     : putCommand(key, value),
                                             caller)
                                     .thenApply(result -> RegisterModel.Output.WRITTEN);
                     case RegisterModel.CompareAndSwap(String expected, String value) ->
-                            node.kv().propose(compareAndSwapCommand(key, expected, value), caller)
+                            node.kv()
+                                    .propose(compareAndSwapCommand(key, expected, value), caller)
                                     .thenApply(RegisterWorkload::casOutput);
                 };
         output.whenComplete((response, thrown) -> {

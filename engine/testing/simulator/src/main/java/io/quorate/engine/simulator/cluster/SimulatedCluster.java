@@ -210,7 +210,8 @@ public final class SimulatedCluster {
             Node node = machine.incarnation().node();
             List<Member> members = node.state().membership().members();
             if (members.stream().anyMatch(member -> member.id() == id)) {
-                ExistingCluster existingCluster = new ExistingCluster(node.cluster().clusterId(), members);
+                ExistingCluster existingCluster =
+                        new ExistingCluster(node.cluster().clusterId(), members);
                 Machine newMachine = new Machine(this, name, id, Optional.of(existingCluster));
                 machines.add(newMachine);
                 newMachine.start();
@@ -364,7 +365,8 @@ public final class SimulatedCluster {
         registerWorkload.stop();
         NodeIncarnation incarnation = leader.incarnation();
         Node node = incarnation.node();
-        node.kv().propose(
+        node.kv()
+                .propose(
                         RegisterWorkload.putCommand(RegisterWorkload.bytes("the-end"), "reached"),
                         node.state().auth().root())
                 .whenComplete((result, thrown) -> finalWriteDone |= thrown == null);
@@ -436,7 +438,12 @@ public final class SimulatedCluster {
             }
         }
         for (Member member : node.state().membership().members()) {
-            KvHash other = requireNonNull(findMachine(member.id())).incarnation().node().maintenance().hashKv(0);
+            KvHash other =
+                    requireNonNull(findMachine(member.id()))
+                            .incarnation()
+                            .node()
+                            .maintenance()
+                            .hashKv(0);
             if (hash != null && !hash.equals(other)) {
                 throw new InvariantViolationError(
                         "members differ at the end: " + hash + ", " + other);

@@ -78,7 +78,9 @@ class FailoverTest {
             run(3_000);
             for (Machine follower : followers) {
                 // Four survivors can split the vote, and then repeat it once.
-                assertTrue(node(follower).cluster().term() <= term + (members == 3 ? 1 : 2), "seed " + seed);
+                assertTrue(
+                        node(follower).cluster().term() <= term + (members == 3 ? 1 : 2),
+                        "seed " + seed);
                 assertEquals(
                         revision + 11L * followers.size(),
                         node(follower).state().revision(),
@@ -228,7 +230,8 @@ class FailoverTest {
             assertTrue(renewsWithin50Millis(), "seed " + seed);
             rejectLeader();
             Machine follower = followers.get((int) (seed % followers.size()));
-            CompletableFuture<?> revocation = node(follower).kv().propose(new Command.LeaseRevoke(7));
+            CompletableFuture<?> revocation =
+                    node(follower).kv().propose(new Command.LeaseRevoke(7));
             follower.incarnation().scheduleReadyLoops();
             await(600, revocation::isDone);
             revocation.join();
@@ -353,7 +356,8 @@ class FailoverTest {
     private static CompletableFuture<?> put(Machine machine) {
         var result =
                 node(machine)
-                        .kv().propose(
+                        .kv()
+                        .propose(
                                 RegisterWorkload.putCommand(
                                         RegisterWorkload.bytes("key"), "value"));
         machine.incarnation().scheduleReadyLoops();

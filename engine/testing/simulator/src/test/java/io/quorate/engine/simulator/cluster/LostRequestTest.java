@@ -48,9 +48,10 @@ class LostRequestTest {
         List<CompletableFuture<?>> requests =
                 List.of(
                         node.ready(),
-                        node.kv().propose(
-                                RegisterWorkload.putCommand(
-                                        RegisterWorkload.bytes("key"), "value")),
+                        node.kv()
+                                .propose(
+                                        RegisterWorkload.putCommand(
+                                                RegisterWorkload.bytes("key"), "value")),
                         node.kv().readBarrier());
         follower.incarnation().scheduleReadyLoops();
         long reconnectTime = cluster.scheduler().now() + 50 * MILLI;

@@ -66,13 +66,17 @@ class StallTest {
             assertTrue(followers.contains(cluster.leader()), "seed " + seed);
             write(follower, 8_000 - millis);
             assertEquals(
-                    Optional.ofNullable(stallReason), node(leader).maintenance().stallReason(), "seed " + seed);
-            assertEquals(Optional.empty(), node(follower).maintenance().stallReason(), "seed " + seed);
+                    Optional.ofNullable(stallReason),
+                    node(leader).maintenance().stallReason(),
+                    "seed " + seed);
+            assertEquals(
+                    Optional.empty(), node(follower).maintenance().stallReason(), "seed " + seed);
             awaitWrites();
             await(5_000, () -> node(leader).state().revision() >= revision + writes.size());
             run(300);
             assertEquals(revision + writes.size(), node(leader).state().revision(), "seed " + seed);
-            assertEquals(Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
+            assertEquals(
+                    Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
         }
     }
 
@@ -84,7 +88,8 @@ class StallTest {
             write(followers.getFirst(), 1);
             await(1_500, () -> followers.contains(cluster.leader()));
             run(8_000);
-            assertEquals(Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
+            assertEquals(
+                    Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
         }
     }
 
@@ -146,7 +151,8 @@ class StallTest {
                 write(cluster.machines().getFirst(), round % 2 == 0 ? 8_000 : 1);
                 run(4 * syncMillis);
                 assertNotEquals(revision, node(leader).state().revision(), "seed " + seed);
-                assertEquals(Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
+                assertEquals(
+                        Optional.empty(), node(leader).maintenance().stallReason(), "seed " + seed);
             }
             assertEquals(term, node(leader).cluster().term(), "seed " + seed);
         }

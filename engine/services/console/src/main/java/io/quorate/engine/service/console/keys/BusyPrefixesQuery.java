@@ -1,10 +1,10 @@
 package io.quorate.engine.service.console.keys;
 
-import io.quorate.engine.state.KvReader;
-import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.KvReader;
+import io.quorate.engine.state.StorageReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.schema.KeyRecords;
 import io.quorate.engine.state.schema.Keyspaces;

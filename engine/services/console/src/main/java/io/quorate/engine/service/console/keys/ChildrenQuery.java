@@ -1,8 +1,8 @@
 package io.quorate.engine.service.console.keys;
 
-import io.quorate.engine.state.KvReader;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.model.KeySpan;
 import io.quorate.engine.state.mvcc.KeyScan;
 

@@ -45,10 +45,7 @@ public record LeasesQuery(Leases leases) implements QueryHandler {
         QueryBudget budget = context.budget();
         long[] ids =
                 budget.tryStep()
-                        ? leases.reader().all().stream()
-                                .mapToLong(Lease::id)
-                                .sorted()
-                                .toArray()
+                        ? leases.reader().all().stream().mapToLong(Lease::id).sorted().toArray()
                         : new long[0];
         budget.chargeMemory((long) Long.BYTES * ids.length);
         List<VisibleLease> visibleLeases = new ArrayList<>();

@@ -51,7 +51,12 @@ public final class ClusterStatusCollector {
             Optional<ClusterStatus.Progress> progress) {}
 
     public ClusterStatusCollector(
-            Cluster cluster, Maintenance maintenance, Kv kv, ServerInfo serverInfo, MetricsQuery metrics, InstantSource clock) {
+            Cluster cluster,
+            Maintenance maintenance,
+            Kv kv,
+            ServerInfo serverInfo,
+            MetricsQuery metrics,
+            InstantSource clock) {
         this.cluster = cluster;
         this.maintenance = maintenance;
         this.kv = kv;

@@ -168,12 +168,22 @@ class KeyQueriesTest {
             put("lock/" + lease, "v", lease);
         }
         state.commit(StateStore.Durability.SYNC).join();
-        assertEquals(2, new LockQueuesQuery(state.kv(), state.leases()).execute(context()).rows().getFirst().length());
+        assertEquals(
+                2,
+                new LockQueuesQuery(state.kv(), state.leases())
+                        .execute(context())
+                        .rows()
+                        .getFirst()
+                        .length());
 
         enableAuthWithReadAccess("lock/2", "");
-        assertEquals(List.of(), new LockQueuesQuery(state.kv(), state.leases()).execute(context()).rows());
-        assertEquals(7, new LargePrefixesQuery(state.kv()).execute(context()).rows().getFirst().bytes());
-        assertEquals(1, new BusyPrefixesQuery(state.kv(), state.storage()).execute(context()).total());
+        assertEquals(
+                List.of(),
+                new LockQueuesQuery(state.kv(), state.leases()).execute(context()).rows());
+        assertEquals(
+                7, new LargePrefixesQuery(state.kv()).execute(context()).rows().getFirst().bytes());
+        assertEquals(
+                1, new BusyPrefixesQuery(state.kv(), state.storage()).execute(context()).total());
         assertEquals(1, AccountQueries.listUsersAndRoles(context()).users().size());
         assertThrows(
                 EtcdException.class,

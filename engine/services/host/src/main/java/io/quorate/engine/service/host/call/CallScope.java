@@ -1,10 +1,5 @@
 package io.quorate.engine.service.host.call;
 
-import io.quorate.engine.service.pipeline.Access;
-import io.quorate.engine.service.pipeline.AuditEvent;
-import io.quorate.engine.service.pipeline.Credentials;
-import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.service.pipeline.RequestContext;
 import com.google.protobuf.Message;
 
 import io.grpc.Attributes;
@@ -13,7 +8,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.api.common.PluginFailureException;
 import io.quorate.engine.service.host.memory.Charge;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.AuditEvent;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.service.Store;
 
 import java.io.InputStream;
@@ -48,13 +48,13 @@ public final class CallScope implements AutoCloseable {
     private final String method;
     private final Attributes attributes;
     private final Client client;
- private final RequestContext context;
+    private final RequestContext context;
     private final Metadata credentials = new Metadata();
     private final Store store = new CallerStore(this);
     private final Charge charge;
     private final Charge results;
     private final Set<LocalCall<?>> localCalls = ConcurrentHashMap.newKeySet();
-    
+
     private volatile boolean wrote;
     private volatile boolean closed;
 
@@ -82,8 +82,8 @@ public final class CallScope implements AutoCloseable {
         for (Metadata.Key<String> key : Credentials.HEADERS) {
             Iterable<String> values = headers.removeAll(key);
             if (values != null) credentials.put(key, values.iterator().next());
- }
- this.context = member.pipeline().begin(attributes, Credentials.of(credentials, attributes));
+        }
+        this.context = member.pipeline().begin(attributes, Credentials.of(credentials, attributes));
     }
 
     /** Returns whether a header, named in lower case, carries credentials. */
@@ -99,10 +99,10 @@ public final class CallScope implements AutoCloseable {
         if (!charge.growTo(CALL_BYTES)) return Statuses.OVERLOADED;
         try {
             context.require(Access.USER);
-return Status.OK;
- } catch (EtcdException e) {
- return Status.fromCodeValue(e.error().grpcCode()).withDescription(e.getMessage());
- } catch (RuntimeException e) {
+            return Status.OK;
+        } catch (EtcdException e) {
+            return Status.fromCodeValue(e.error().grpcCode()).withDescription(e.getMessage());
+        } catch (RuntimeException e) {
             return Statuses.of(e);
         }
     }
@@ -186,8 +186,9 @@ return Status.OK;
      * @param denied whether authentication or authorization failed
      */
     public void audit(String code, String error, boolean denied) {
-        context.audit(wrote, denied, () -> new AuditEvent(method, new AuditTargets(), 0, code, error));
-}
+        context.audit(
+                wrote, denied, () -> new AuditEvent(method, new AuditTargets(), 0, code, error));
+    }
 
     /** Invalidates the store and ends its watches. Does not block. Idempotent. */
     public void endRequests() {

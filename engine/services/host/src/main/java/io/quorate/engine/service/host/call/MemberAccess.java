@@ -1,20 +1,17 @@
 package io.quorate.engine.service.host.call;
 
-import io.quorate.engine.service.pipeline.Pipeline;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.host.memory.ListenerMemory;
+import io.quorate.engine.service.pipeline.Pipeline;
 
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/**
- * What calls use of the member: the v3 API, the request pipeline and memory.
- * Thread-safe.
- */
+/** What calls use of the member: the v3 API, the request pipeline and memory. Thread-safe. */
 public final class MemberAccess {
     private final ServiceHostEnv env;
     private final ListenerMemory memory;
@@ -42,7 +39,6 @@ public final class MemberAccess {
     Pipeline pipeline() {
         return env.pipeline();
     }
-
 
     /** Returns a method of the v3 API. Its responses need not be generated messages. */
     @SuppressWarnings("unchecked") // the services keep the generated request types

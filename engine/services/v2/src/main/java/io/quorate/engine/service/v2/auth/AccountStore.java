@@ -1,7 +1,7 @@
 package io.quorate.engine.service.v2.auth;
 
-import io.quorate.engine.node.Auth;
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.Auth;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
 import io.quorate.engine.service.v2.protocol.KeyException;
@@ -70,8 +70,7 @@ public final class AccountStore {
 
     public AccountStore(V2Backend backend) {
         this.backend = backend;
-        this.maxReadableChars =
-                JsonResponses.maxReadableAccountChars(backend.memory().responses());
+        this.maxReadableChars = JsonResponses.maxReadableAccountChars(backend.memory().responses());
     }
 
     /** Returns whether v2 auth is enabled. */

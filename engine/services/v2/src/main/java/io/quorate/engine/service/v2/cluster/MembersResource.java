@@ -1,11 +1,11 @@
 package io.quorate.engine.service.v2.cluster;
 
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.HttpStatusException;
 import io.quorate.engine.service.v2.protocol.JsonResponses;
@@ -53,9 +53,7 @@ public final class MembersResource {
     public Response list(@Context ContainerRequestContext request) {
         authorizer.authorizeClusterRead(request);
         JsonWriter json = JsonWriter.goCompatible().beginObject().name("members").beginArray();
-        backend.cluster().membership()
-                .members()
-                .forEach(member -> writeMember(member, json));
+        backend.cluster().membership().members().forEach(member -> writeMember(member, json));
         return responses.jsonLine(200, json.endArray().endObject());
     }
 

@@ -1,8 +1,8 @@
 package io.quorate.engine.service.v2.cluster;
 
-import io.quorate.engine.node.Cluster;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.metrics.AppendStatistics.Rate;
 import io.quorate.engine.service.v2.auth.V2Authorizer;

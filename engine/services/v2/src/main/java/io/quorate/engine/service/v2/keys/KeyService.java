@@ -1,20 +1,18 @@
 package io.quorate.engine.service.v2.keys;
 
-import io.quorate.engine.state.model.EtcdError;
-import java.util.function.Function;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v2.protocol.RequestError;
-import io.quorate.engine.service.policy.RequestLimiter;
-import java.nio.charset.StandardCharsets;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.v2.auth.V2Authorizer;
 import io.quorate.engine.service.v2.protocol.KeyException;
 import io.quorate.engine.service.v2.protocol.KeyRequest;
 import io.quorate.engine.service.v2.protocol.LargeBody;
+import io.quorate.engine.service.v2.protocol.RequestError;
 import io.quorate.engine.service.v2.protocol.V2Backend;
 import io.quorate.engine.service.v2.protocol.V2RequestContext;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.v2store.V2Command;
 import io.quorate.engine.v2store.V2Cursor;
 import io.quorate.engine.v2store.V2Result;
@@ -22,10 +20,12 @@ import io.quorate.engine.v2store.V2Result.Found;
 import io.quorate.engine.v2store.V2Result.Rejection;
 import io.quorate.engine.v2store.V2StoreEvent;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
@@ -50,13 +50,13 @@ public final class KeyService {
 
     private final V2Backend backend;
     private final V2Authorizer authorizer;
-    
+
     private final MemoryPool responses;
 
-    public KeyService(V2Backend backend, V2Authorizer authorizer ) {
+    public KeyService(V2Backend backend, V2Authorizer authorizer) {
         this.backend = backend;
         this.authorizer = authorizer;
-        
+
         this.responses = backend.memory().responses();
     }
 
@@ -64,7 +64,9 @@ public final class KeyService {
         authorizer.authorizeKey(requestContext, request, false);
         boolean headOnly = requestContext.head().method().equals("HEAD");
         return withRateLimits(
-                requestContext, request, context -> readFromStore(request, headOnly, context::chargeResponse));
+                requestContext,
+                request,
+                context -> readFromStore(request, headOnly, context::chargeResponse));
     }
 
     /**
@@ -72,11 +74,15 @@ public final class KeyService {
      *
      * @param handler must charge the bytes of a streamed response as they are sent
      */
-    private KeyResponse withRateLimits(V2RequestContext requestContext, KeyRequest request, Function<RequestContext, KeyResponse> handler) {
+    private KeyResponse withRateLimits(
+            V2RequestContext requestContext,
+            KeyRequest request,
+            Function<RequestContext, KeyResponse> handler) {
         try (RequestContext context = backend.context(requestContext)) {
             if (!context.tryPassRateLimits(() -> cost(request))) {
                 // The error that etcd reports when it limits requests.
-                throw KeyException.ofRequestError(RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());
+                throw KeyException.ofRequestError(
+                        RequestError.RAFT, EtcdError.TOO_MANY_REQUESTS.message());
             }
             KeyResponse response = handler.apply(context);
             context.chargeResponse(response.json().length);
@@ -85,7 +91,10 @@ public final class KeyService {
     }
 
     private static RequestLimiter.Cost cost(KeyRequest request) {
-        return new RequestLimiter.Cost(request.key().length() + request.value().length(), prefix -> request.key().startsWith(new String(prefix, StandardCharsets.UTF_8)), /* hasPriority= */ false);
+        return new RequestLimiter.Cost(
+                request.key().length() + request.value().length(),
+                prefix -> request.key().startsWith(new String(prefix, StandardCharsets.UTF_8)),
+                /* hasPriority= */ false);
     }
 
     private KeyResponse readFromStore(KeyRequest request, boolean headOnly, LongConsumer sent) {
@@ -137,19 +146,24 @@ public final class KeyService {
 
     KeyResponse write(V2RequestContext requestContext, KeyRequest request, V2Command command) {
         Caller caller = authorizer.authorizeKey(requestContext, request, true);
-        
+
         try {
             return withRateLimits(
                     requestContext,
                     request,
-                    context -> toResponse(request, propose(request, command, caller, context), context::chargeResponse));
+                    context ->
+                            toResponse(
+                                    request,
+                                    propose(request, command, caller, context),
+                                    context::chargeResponse));
         } catch (KeyException e) {
             if (e.isAdmissionError()) requestContext.recordError(e.reason);
             throw e;
         }
     }
 
-    private V2Result propose(KeyRequest request, V2Command command, Caller caller, RequestContext context) {
+    private V2Result propose(
+            KeyRequest request, V2Command command, Caller caller, RequestContext context) {
         boolean creates = command instanceof V2Command.Set || command instanceof V2Command.Create;
         int segments = creates ? (int) request.key().chars().filter(c -> c == '/').count() : 0;
         if (segments <= SHALLOW_KEY_SEGMENTS) return backend.propose(command, caller, context);

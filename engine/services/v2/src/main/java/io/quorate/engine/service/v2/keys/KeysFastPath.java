@@ -25,8 +25,7 @@ public final class KeysFastPath implements FastPath {
     private final KeyService keyService;
     private final AuditFilter auditFilter;
 
-    public KeysFastPath(
-            V2Backend backend, KeyService keyService, AuditFilter auditFilter) {
+    public KeysFastPath(V2Backend backend, KeyService keyService, AuditFilter auditFilter) {
         this.backend = backend;
         this.keyService = keyService;
         this.auditFilter = auditFilter;
@@ -68,5 +67,4 @@ public final class KeysFastPath implements FastPath {
             default -> keyService.read(call, keyRequest);
         };
     }
-
 }

@@ -37,7 +37,9 @@ public final class KeysResource {
     public Response get(@Context ContainerRequestContext request) {
         V2RequestContext call = V2RequestContext.of(request);
         KeyRequest keyRequest = KeyRequest.of(call, backend);
-        if (!keyRequest.isWatch()) return keyService.read(call, keyRequest).toJaxRs(backend).build();
+        if (!keyRequest.isWatch()) {
+            return keyService.read(call, keyRequest).toJaxRs(backend).build();
+        }
         WatchBody watchBody = keyService.watch(call, keyRequest);
         return new KeyResponse(200, watchBody.startIndex(), watchBody).toJaxRs(backend).build();
     }

@@ -1,8 +1,8 @@
 package io.quorate.engine.service.v2.protocol;
 
-import io.quorate.engine.service.pipeline.AuditEvent;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.http.HttpRequest;
+import io.quorate.engine.service.pipeline.AuditEvent;
 import io.quorate.engine.service.policy.AuditTargets;
 
 import jakarta.ws.rs.container.ContainerRequestContext;
@@ -11,17 +11,19 @@ import jakarta.ws.rs.container.ContainerResponseFilter;
 
 import java.util.Set;
 
-/** Describes a request to the audit step of the pipeline when its response is sent. A watch is audited when it starts. */
+/**
+ * Describes a request to the audit step of the pipeline when its response is sent. A watch is
+ * audited when it starts.
+ */
 public final class AuditFilter implements ContainerResponseFilter {
     private static final int UNAUTHORIZED = 401;
- private static final String KEYS_PATH = "/v2/keys";
+    private static final String KEYS_PATH = "/v2/keys";
     private static final Set<String> READ_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
-    
     private final V2Backend backend;
 
-    public AuditFilter( V2Backend backend) {
-        
+    public AuditFilter(V2Backend backend) {
+
         this.backend = backend;
     }
 
@@ -41,7 +43,11 @@ public final class AuditFilter implements ContainerResponseFilter {
      */
     public void audit(V2RequestContext requestContext, int status, long index) {
         boolean isWrite = !READ_METHODS.contains(requestContext.head().method());
-        backend.context(requestContext).audit(isWrite, status == UNAUTHORIZED, () -> describe(requestContext, status, index));
+        backend.context(requestContext)
+                .audit(
+                        isWrite,
+                        status == UNAUTHORIZED,
+                        () -> describe(requestContext, status, index));
     }
 
     private static AuditEvent describe(V2RequestContext requestContext, int status, long index) {
@@ -51,8 +57,16 @@ public final class AuditFilter implements ContainerResponseFilter {
         AuditTargets targets = new AuditTargets();
         if (isKeyRequest) targets.addKey(Latin1Strings.toArray(path.substring(KEYS_PATH.length())));
         // Record the user name that failed authentication or authorization.
-        if (status == UNAUTHORIZED) requestContext.claimedUser().ifPresent(name -> targets.add("user", name));
-        String resource = isKeyRequest ? KEYS_PATH : AuditTargets.truncate(Latin1Strings.decodeUtf8(path));
-        return new AuditEvent(AuditTargets.truncate(head.method()) + " " + resource, targets, index, Integer.toString(status), requestContext.error());
+        if (status == UNAUTHORIZED) {
+            requestContext.claimedUser().ifPresent(name -> targets.add("user", name));
+        }
+        String resource =
+                isKeyRequest ? KEYS_PATH : AuditTargets.truncate(Latin1Strings.decodeUtf8(path));
+        return new AuditEvent(
+                AuditTargets.truncate(head.method()) + " " + resource,
+                targets,
+                index,
+                Integer.toString(status),
+                requestContext.error());
     }
 }

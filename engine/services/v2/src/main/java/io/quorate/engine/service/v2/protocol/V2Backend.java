@@ -1,8 +1,8 @@
 package io.quorate.engine.service.v2.protocol;
 
+import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.Auth;
 import io.quorate.engine.node.Cluster;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.pipeline.RequestContext;
@@ -87,12 +87,12 @@ public final class V2Backend {
         return TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
     }
 
-    /** Returns the pipeline's context of a request, with the user that has been authorized so far. */
+    /**
+     * Returns the pipeline's context of a request, with the user that has been authorized so far.
+     */
     public RequestContext context(V2RequestContext request) {
         return request.enter(pipeline);
     }
-
-
 
     /**
      * Waits until this member has applied all previously acknowledged writes.
@@ -112,7 +112,10 @@ public final class V2Backend {
         node.kv().readBarrier().exceptionally(_ -> null).join();
     }
 
-    /** Like {@link #propose(V2Command, Caller, RequestContext)}, for accounts, which admission plugins do not review. */
+    /**
+     * Like {@link #propose(V2Command, Caller, RequestContext)}, for accounts, which admission
+     * plugins do not review.
+     */
     public V2Result propose(V2Command command, Caller caller) {
         return propose(command, caller, pipeline.beginInternal());
     }
@@ -124,7 +127,8 @@ public final class V2Backend {
      */
     public V2Result propose(V2Command command, Caller caller, RequestContext context) {
         try {
-            return ((Result.V2Write) context.propose(new Command.V2Write(command), caller)).result();
+            return ((Result.V2Write) context.propose(new Command.V2Write(command), caller))
+                    .result();
         } catch (EtcdException e) {
             throw toKeyException(e);
         }
@@ -136,7 +140,8 @@ public final class V2Backend {
             case OVERLOADED -> KeyException.overloaded();
             case ADMISSION_DENIED, ADMISSION_FAILED -> KeyException.notAdmitted(failure);
             case REQUEST_TOO_LARGE -> KeyException.tooLarge();
-            case PATH_TOO_LONG, UNPAIRED_SURROGATE -> KeyException.ofRequestError(RequestError.INVALID_FORM, error.message());
+            case PATH_TOO_LONG, UNPAIRED_SURROGATE ->
+                    KeyException.ofRequestError(RequestError.INVALID_FORM, error.message());
             default -> KeyException.ofRequestError(RequestError.RAFT, error.message());
         };
     }

@@ -1,14 +1,15 @@
 package io.quorate.engine.service.v2.protocol;
 
-import io.quorate.engine.service.pipeline.Credentials;
-import org.jspecify.annotations.Nullable;
-import io.quorate.engine.service.pipeline.Pipeline;
-import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.jersey.RawRequest;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.pipeline.RequestContext;
 
 import jakarta.ws.rs.container.ContainerRequestContext;
+
+import org.jspecify.annotations.Nullable;
 
 import java.security.cert.Certificate;
 import java.util.List;
@@ -25,7 +26,7 @@ public final class V2RequestContext {
     private final RawRequest request;
     private Optional<String> claimedUser = Optional.empty();
     private @Nullable RequestContext context;
- private boolean authenticated;
+    private boolean authenticated;
     private String error = "";
 
     public V2RequestContext(RawRequest request) {
@@ -78,7 +79,9 @@ public final class V2RequestContext {
         return authenticated ? claimedUser.orElseThrow() : "";
     }
 
-    /** Returns the pipeline's context. It gets no credentials, because the v2 API verifies its own. */
+    /**
+     * Returns the pipeline's context. It gets no credentials, because the v2 API verifies its own.
+     */
     RequestContext enter(Pipeline pipeline) {
         if (context == null) context = pipeline.begin(head().attributes(), Credentials.NONE);
         context.setUser(user());

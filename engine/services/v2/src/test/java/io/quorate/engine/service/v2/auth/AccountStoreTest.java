@@ -34,7 +34,11 @@ final class AccountStoreTest {
 
     private final TestMember member = new TestMember();
     private final AccountStore accounts =
-            new AccountStore(new V2Backend(member.node.api(), new Pipeline(member.node.api(), RequestPolicies.NONE), InstantSource.system()));
+            new AccountStore(
+                    new V2Backend(
+                            member.node.api(),
+                            new Pipeline(member.node.api(), RequestPolicies.NONE),
+                            InstantSource.system()));
 
     @BeforeEach
     void createAccounts() {
@@ -70,7 +74,10 @@ final class AccountStoreTest {
     @Test
     void accountAboveSizeLimitCanShrinkButNotGrow() {
         String json = AccountJson.toJson(roleWithPatterns(20_000));
-        new V2Backend(member.node.api(), new Pipeline(member.node.api(), RequestPolicies.NONE), InstantSource.system())
+        new V2Backend(
+                        member.node.api(),
+                        new Pipeline(member.node.api(), RequestPolicies.NONE),
+                        InstantSource.system())
                 .propose(
                         new V2Command.Set("/2/roles/big", json, false, 0, false, 1),
                         Caller.ANONYMOUS);

@@ -121,7 +121,10 @@ class V2AuthorizerTest {
         enableV3Auth();
         assertV2AccountsGrantNothing();
 
-        member.node.kv().propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        member.node
+                .kv()
+                .propose(new AuthCommand.Disable(), member.node.state().auth().root())
+                .join();
         assertEquals(200, sendAndGetStatus("GET@root:2 /v2/auth/users"));
     }
 
@@ -130,11 +133,20 @@ class V2AuthorizerTest {
         enableV3Auth();
         createV2Accounts("@root:r");
         // Enabling auth while it is already enabled must not deactivate existing accounts.
-        member.node.kv().propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root()).join();
-        member.node.kv().propose(new AuthCommand.Enable(), member.node.state().auth().root()).join();
+        member.node
+                .kv()
+                .propose(new AuthCommand.RoleAdd("r"), member.node.state().auth().root())
+                .join();
+        member.node
+                .kv()
+                .propose(new AuthCommand.Enable(), member.node.state().auth().root())
+                .join();
         assertEquals(200, sendAndGetStatus("GET@x:2 /v2/keys/"));
 
-        member.node.kv().propose(new AuthCommand.Disable(), member.node.state().auth().root()).join();
+        member.node
+                .kv()
+                .propose(new AuthCommand.Disable(), member.node.state().auth().root())
+                .join();
         member.node.kv().propose(new AuthCommand.Enable()).join();
         assertV2AccountsGrantNothing();
     }

@@ -1,10 +1,5 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import java.util.function.Function;
-import io.quorate.engine.service.v3.convert.GrpcStatuses;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.state.watch.Watches;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -19,9 +14,12 @@ import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
 import io.quorate.api.proto.election.ResignResponse;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.EtcdError;
@@ -33,31 +31,38 @@ import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
+import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 
 /**
  * The Election service. The leader is the head of a {@link LockQueue}, and its proclaimed value is
  * the value of its key.
  */
-public final class ElectionService   {
+public final class ElectionService {
     private static final String NOT_LEADER = "election: not leader";
 
-        private final Function<RequestContext, LockQueue> queues;
+    private final Function<RequestContext, LockQueue> queues;
     private final Watches watches;
     private final Responses responses;
     private final ResponseStreamer streamer;
     private final MemoryPool memory;
 
     /**
- * Creates the service.
- *
- * @param memory the pool for the values that observers hold
- */
-    public ElectionService(Function<RequestContext, LockQueue> queues, Watches watches, Responses responses, ResponseStreamer streamer, MemoryPool memory) {
+     * Creates the service.
+     *
+     * @param memory the pool for the values that observers hold
+     */
+    public ElectionService(
+            Function<RequestContext, LockQueue> queues,
+            Watches watches,
+            Responses responses,
+            ResponseStreamer streamer,
+            MemoryPool memory) {
         this.queues = queues;
         this.watches = watches;
         this.responses = responses;
@@ -68,43 +73,54 @@ public final class ElectionService   {
     /** Returns the methods of this service. */
     public List<Route<?, ?>> routes() {
         return List.of(
-
-        LockQueue.rpc(ElectionGrpc.getCampaignMethod(), CampaignRequest::getName).longLived().unary(this::campaign),
-        LockQueue.rpc(ElectionGrpc.getProclaimMethod(), request -> request.getLeader().getKey()).unary(this::proclaim),
-        LockQueue.rpc(ElectionGrpc.getResignMethod(), request -> request.getLeader().getKey()).unary(this::resign),
-        LockQueue.rpc(ElectionGrpc.getLeaderMethod(), LeaderRequest::getName).readOnly().largeUnary(this::currentLeader),
-        LockQueue.rpc(ElectionGrpc.getObserveMethod(), LeaderRequest::getName).readOnly().serverStreaming(Function.identity(), this::observe));
+                LockQueue.rpc(ElectionGrpc.getCampaignMethod(), CampaignRequest::getName)
+                        .longLived()
+                        .unary(this::campaign),
+                LockQueue.rpc(
+                                ElectionGrpc.getProclaimMethod(),
+                                request -> request.getLeader().getKey())
+                        .unary(this::proclaim),
+                LockQueue.rpc(
+                                ElectionGrpc.getResignMethod(),
+                                request -> request.getLeader().getKey())
+                        .unary(this::resign),
+                LockQueue.rpc(ElectionGrpc.getLeaderMethod(), LeaderRequest::getName)
+                        .readOnly()
+                        .largeUnary(this::currentLeader),
+                LockQueue.rpc(ElectionGrpc.getObserveMethod(), LeaderRequest::getName)
+                        .readOnly()
+                        .serverStreaming(Function.identity(), this::observe));
     }
 
     /** Joins an election and responds once the caller is elected. */
     private CampaignResponse campaign(CampaignRequest request, RequestContext context) {
- LockQueue lockQueue = queues.apply(context);
-                    byte[] value = ZeroCopyBytes.of(request.getValue());
-                    LockQueue.Entry entry =
-                            lockQueue.join(
-                                    ZeroCopyBytes.of(request.getName()), request.getLease(), value);
-                    if (!entry.hasRequestedValue()) {
-                        updateCandidateValue(lockQueue, entry, value);
-                    }
-                    if (!entry.isFirst()) {
-                        awaitElected(lockQueue, entry);
-                    }
-                    return CampaignResponse.newBuilder()
-                            .setHeader(responses.header(entry.revision()))
-                            .setLeader(
-                                    LeaderKey.newBuilder()
-                                            .setName(request.getName())
-                                            .setKey(ZeroCopyBytes.of(entry.entryKey()))
-                                            .setRev(entry.createRevision())
-                                            .setLease(entry.lease()))
-                            .build();
-                }
+        LockQueue lockQueue = queues.apply(context);
+        byte[] value = ZeroCopyBytes.of(request.getValue());
+        LockQueue.Entry entry =
+                lockQueue.join(ZeroCopyBytes.of(request.getName()), request.getLease(), value);
+        if (!entry.hasRequestedValue()) {
+            updateCandidateValue(lockQueue, entry, value);
+        }
+        if (!entry.isFirst()) {
+            awaitElected(lockQueue, entry);
+        }
+        return CampaignResponse.newBuilder()
+                .setHeader(responses.header(entry.revision()))
+                .setLeader(
+                        LeaderKey.newBuilder()
+                                .setName(request.getName())
+                                .setKey(ZeroCopyBytes.of(entry.entryKey()))
+                                .setRev(entry.createRevision())
+                                .setLease(entry.lease()))
+                .build();
+    }
 
     /**
      * Updates the value of an entry that an earlier campaign with the same lease created. Removes
      * the entry if the update fails.
      */
-    private static void updateCandidateValue(LockQueue lockQueue, LockQueue.Entry entry, byte[] value) {
+    private static void updateCandidateValue(
+            LockQueue lockQueue, LockQueue.Entry entry, byte[] value) {
         try {
             updateValue(lockQueue, entry.entryKey(), entry.createRevision(), entry.lease(), value);
         } catch (RuntimeException failure) {
@@ -131,19 +147,20 @@ public final class ElectionService   {
 
     /** Updates the value of the leader's key. */
     private ProclaimResponse proclaim(ProclaimRequest request, RequestContext context) {
- LockQueue lockQueue = queues.apply(context);
-                    LeaderKey leader = leader(request.hasLeader(), request.getLeader());
-                    long revision =
-                            updateValue(lockQueue, ZeroCopyBytes.of(leader.getKey()),
-                                    leader.getRev(),
-                                    leader.getLease(),
-                                    ZeroCopyBytes.of(request.getValue()));
-                    return ProclaimResponse.newBuilder()
-                            .setHeader(responses.header(revision))
-                            .build();
-                }
+        LockQueue lockQueue = queues.apply(context);
+        LeaderKey leader = leader(request.hasLeader(), request.getLeader());
+        long revision =
+                updateValue(
+                        lockQueue,
+                        ZeroCopyBytes.of(leader.getKey()),
+                        leader.getRev(),
+                        leader.getLease(),
+                        ZeroCopyBytes.of(request.getValue()));
+        return ProclaimResponse.newBuilder().setHeader(responses.header(revision)).build();
+    }
 
-    private static long updateValue(LockQueue lockQueue, byte[] key, long createRevision, long lease, byte[] value) {
+    private static long updateValue(
+            LockQueue lockQueue, byte[] key, long createRevision, long lease, byte[] value) {
         Result.Txn txnResult = lockQueue.updateValue(key, createRevision, lease, value);
         if (!txnResult.succeeded()) {
             throw LockQueue.unknownError(NOT_LEADER);
@@ -153,14 +170,11 @@ public final class ElectionService   {
 
     /** Gives up the leadership. */
     private ResignResponse resign(ResignRequest request, RequestContext context) {
- LockQueue lockQueue = queues.apply(context);
-                    LeaderKey leader = leader(request.hasLeader(), request.getLeader());
-                    long revision =
-                            lockQueue.leave(ZeroCopyBytes.of(leader.getKey()), leader.getRev());
-                    return ResignResponse.newBuilder()
-                            .setHeader(responses.header(revision))
-                            .build();
-                }
+        LockQueue lockQueue = queues.apply(context);
+        LeaderKey leader = leader(request.hasLeader(), request.getLeader());
+        long revision = lockQueue.leave(ZeroCopyBytes.of(leader.getKey()), leader.getRev());
+        return ResignResponse.newBuilder().setHeader(responses.header(revision)).build();
+    }
 
     private static LeaderKey leader(boolean hasLeader, LeaderKey leader) {
         if (!hasLeader) {
@@ -172,7 +186,8 @@ public final class ElectionService   {
     /** Returns the key of the current leader. */
     private StreamedResponse currentLeader(LeaderRequest request, RequestContext context) {
         byte[] prefix = LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName()));
-        return KvReader.retryIfPinLost(() -> queues.apply(context).deferHead(prefix), head -> streamLeader(head, context));
+        return KvReader.retryIfPinLost(
+                () -> queues.apply(context).deferHead(prefix), head -> streamLeader(head, context));
     }
 
     private StreamedResponse streamLeader(RangeResult head, RequestContext context) {
@@ -198,9 +213,13 @@ public final class ElectionService   {
      * Streams the current and all future leaders. Runs on its own thread, so that the call's thread
      * remains free for flow-control callbacks.
      */
-    private void observe(LeaderRequest request, ServerCallStreamObserver<LeaderResponse> observer, RequestContext context) {
+    private void observe(
+            LeaderRequest request,
+            ServerCallStreamObserver<LeaderResponse> observer,
+            RequestContext context) {
         var leaderObserver =
-                new LeaderObserver(queues.apply(context), 
+                new LeaderObserver(
+                        queues.apply(context),
                         LockQueue.keyPrefix(ZeroCopyBytes.of(request.getName())),
                         observer);
         leaderObserver.thread.start();
@@ -222,9 +241,12 @@ public final class ElectionService   {
         private final Thread thread =
                 Thread.ofVirtual().name("observe").unstarted(Context.current().wrap(this));
 
-        LeaderObserver(LockQueue lockQueue, byte[] prefix, ServerCallStreamObserver<LeaderResponse> observer) {
+        LeaderObserver(
+                LockQueue lockQueue,
+                byte[] prefix,
+                ServerCallStreamObserver<LeaderResponse> observer) {
             this.lockQueue = lockQueue;
- this.prefix = prefix;
+            this.prefix = prefix;
             this.observer = observer;
             observer.setOnCancelHandler(this::awaitEnd);
             observer.setOnReadyHandler(wakeup::signal);

@@ -1,22 +1,21 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import io.quorate.engine.service.pipeline.Access;
 import com.google.protobuf.ByteString;
-import java.util.function.Function;
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.node.Leases;
+
 import io.grpc.MethodDescriptor;
-import io.quorate.engine.node.proposal.ProposalValidator;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Rpc;
-import io.quorate.engine.state.watch.Watches;
 import io.grpc.Status;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.api.proto.RangeRequest.SortOrder;
 import io.quorate.api.proto.RangeRequest.SortTarget;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Leases;
+import io.quorate.engine.node.proposal.ProposalValidator;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -29,12 +28,14 @@ import io.quorate.engine.state.mvcc.RevisionPins;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
+import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * FIFO wait queue for locks and elections: the keys under a prefix, ordered by create revision.
@@ -49,13 +50,15 @@ public final class LockQueue {
     private static final byte[] EMPTY = {};
     private static final long DEFAULT_LEASE_TTL_SECONDS = 60;
 
-        private final Kv kv;
+    private final Kv kv;
     private final Leases leases;
     private final Watches watches;
     private final int maxTxnOps;
     private final RequestContext context;
 
-    /** Creates the view of one request, which reads and writes with the permissions of its caller. */
+    /**
+     * Creates the view of one request, which reads and writes with the permissions of its caller.
+     */
     public LockQueue(Kv kv, Leases leases, Watches watches, int maxTxnOps, RequestContext context) {
         this.kv = kv;
         this.leases = leases;
@@ -64,7 +67,7 @@ public final class LockQueue {
         this.context = context;
     }
 
-/**
+    /**
      * An entry in the queue.
      *
      * @param entryKey {@code <prefix>/<hexadecimal lease ID>}
@@ -128,7 +131,7 @@ public final class LockQueue {
         context.require(Access.USER_LINEARIZABLE);
         Command grant = leases.newGrant(0, DEFAULT_LEASE_TTL_SECONDS);
         return ((Result.LeaseGrant) context.propose(grant, context.authorizedCaller())).id();
-}
+    }
 
     /**
      * Waits until an entry is at the head of the queue.
@@ -157,7 +160,7 @@ public final class LockQueue {
         context.awaitReadIndex();
         Command.Txn query = positionQuery(entry);
         Result.Txn result = context.read(query, () -> kv.reader().txn(query));
-List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
+        List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
         if (ownKeys.isEmpty() || ownKeys.getFirst().createRevision() != entry.createRevision) {
             throw new EntryLostException();
         }
@@ -259,7 +262,7 @@ List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
     /** Deletes a key, even if it belongs to another client. */
     Result.DeleteRange delete(byte[] key) {
         var delete = ProposalValidator.validate(new Command.DeleteRange(key, EMPTY));
-        return (Result.DeleteRange) context.propose( delete, context.authenticate());
+        return (Result.DeleteRange) context.propose(delete, context.authenticate());
     }
 
     /** Returns the key at the head of the queue, if any, with a linearizable read. */
@@ -272,13 +275,13 @@ List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
     RangeResult deferHead(byte[] prefix) {
         context.awaitReadIndex();
         RangeQuery headQuery = headQuery(prefix);
-        return context.read(headQuery, () -> kv.reader().range(headQuery, /* inlineBytes= */ 1, () -> false));
-}
+        return context.read(
+                headQuery, () -> kv.reader().range(headQuery, /* inlineBytes= */ 1, () -> false));
+    }
 
     /** Limits a wait to the session of the current caller, if that is an external user. */
     void limitToSession(CancellableWait wakeup) {
-        context.remainingSession(context.authenticate())
-                .ifPresent(wakeup::limitToSession);
+        context.remainingSession(context.authenticate()).ifPresent(wakeup::limitToSession);
     }
 
     private Result.Txn proposeTxn(Command.Txn txn) {
@@ -347,13 +350,17 @@ List<KeyValue> ownKeys = rangeResult(result, 0).kvs();
     /**
      * Declares a method of the Lock or Election service. Its permissions are those of the keys that
      * it reads and writes. It reports errors other than overload, {@code INTERNAL} and {@code
-     * CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd, where these
-     * services are clients of the KV and Lease services and do not preserve the status code.
+     * CANCELLED} with code {@code UNKNOWN} and their original message. This matches etcd, where
+     * these services are clients of the KV and Lease services and do not preserve the status code.
      *
      * @param auditedKey returns the name or the key that a request refers to
      */
-    static <ReqT, RespT> Rpc<ReqT, RespT> rpc(MethodDescriptor<ReqT, RespT> method, Function<ReqT, ByteString> auditedKey) {
-        return Rpc.of(method).access(Access.CHECKED_BY_HANDLER).audit((request, targets) -> targets.addKey(auditedKey.apply(request))).mapErrors(LockQueue::toStatus);
+    static <ReqT, RespT> Rpc<ReqT, RespT> rpc(
+            MethodDescriptor<ReqT, RespT> method, Function<ReqT, ByteString> auditedKey) {
+        return Rpc.of(method)
+                .access(Access.CHECKED_BY_HANDLER)
+                .audit((request, targets) -> targets.addKey(auditedKey.apply(request)))
+                .mapErrors(LockQueue::toStatus);
     }
 
     static Status toStatus(RuntimeException failure) {

@@ -17,7 +17,9 @@ public final class GrpcStatuses {
      * Closes a stream at the end of an external user's session. On this code, etcd's clients log in
      * again and resume their watches.
      */
-    public static final Status SESSION_ENDED = Status.UNAVAILABLE.withDescription("etcdserver: the session has ended; authenticate again");
+    public static final Status SESSION_ENDED =
+            Status.UNAVAILABLE.withDescription(
+                    "etcdserver: the session has ended; authenticate again");
 
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
     private static final Map<EtcdError, Status> STATUSES = buildStatuses();

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.response;
 
-import io.quorate.engine.node.Kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
@@ -11,6 +10,7 @@ import io.quorate.api.proto.LeaseLeasesResponse;
 import io.quorate.api.proto.LeaseStatus;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.node.Kv;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.RangeStream;
 import io.quorate.engine.state.command.Result;
@@ -60,8 +60,7 @@ public final class ResponseStreamer {
      *
      * @param share the responses share of the memory budget
      */
-    public ResponseStreamer(
-            Kv kv, Responses responses, MemoryPool share, LongSupplier nanoClock) {
+    public ResponseStreamer(Kv kv, Responses responses, MemoryPool share, LongSupplier nanoClock) {
         this.kv = kv;
         this.responses = responses;
         this.buffers = new RangeBuffers(share, nanoClock);

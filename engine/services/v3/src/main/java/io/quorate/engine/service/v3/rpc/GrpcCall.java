@@ -1,30 +1,31 @@
 package io.quorate.engine.service.v3.rpc;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.grpc.Attributes;
 import io.grpc.Context;
-import io.quorate.engine.service.pipeline.Credentials;
 import io.grpc.Deadline;
-import io.quorate.engine.state.model.EtcdError;
-import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.tracing.RequestTrace;
 import io.grpc.ServerCall;
-import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.engine.service.pipeline.Credentials;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.tracing.RequestTrace;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.response.StreamedResponse;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.quorate.engine.state.model.EtcdError;
 
+import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * One call in the pipeline: the only wrapper between a transport and a handler. It checks the
- * preconditions when the call starts. When the call ends, it records the outcome exactly once, in the
- * audit log, the metrics and the trace.
+ * preconditions when the call starts. When the call ends, it records the outcome exactly once, in
+ * the audit log, the metrics and the trace.
  *
  * <p>A call that fails a precondition is counted and traced, but neither rate-limited nor audited.
  */
@@ -48,7 +49,12 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
     /** Written only by the listener's callbacks, before they close the call. */
     private boolean failedPrecondition;
 
-    GrpcCall(GrpcPipeline server, Rpc<ReqT, RespT> rpc, RpcMetrics metrics, ServerCall<ReqT, RespT> call, Metadata headers) {
+    GrpcCall(
+            GrpcPipeline server,
+            Rpc<ReqT, RespT> rpc,
+            RpcMetrics metrics,
+            ServerCall<ReqT, RespT> call,
+            Metadata headers) {
         super(call);
         this.server = server;
         this.rpc = rpc;
@@ -56,11 +62,21 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
         this.startNanos = server.slowRequests().nanoTime();
         this.isUnary = rpc.method.getType() == MethodDescriptor.MethodType.UNARY;
         this.onLearner = server.preconditions().isLearner();
-        RequestTrace trace = server.tracer().isEmpty() ? null : OperationSpans.startCall(server.tracer().get(), call, headers, rpc.isLongLived);
+        RequestTrace trace =
+                server.tracer().isEmpty()
+                        ? null
+                        : OperationSpans.startCall(
+                                server.tracer().get(), call, headers, rpc.isLongLived);
         Attributes connection = call.getAttributes();
         // The gRPC context reflects a cancellation or a deadline immediately, whereas with some
         // servers the call reflects it only once its thread is idle.
-        this.context = server.pipeline().begin(connection, Credentials.of(headers, connection), () -> grpcContext.isCancelled() || call.isCancelled(), trace);
+        this.context =
+                server.pipeline()
+                        .begin(
+                                connection,
+                                Credentials.of(headers, connection),
+                                () -> grpcContext.isCancelled() || call.isCancelled(),
+                                trace);
     }
 
     /** Starts the handler if the preconditions hold, and returns the listener for the transport. */
@@ -77,7 +93,8 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
         try {
             return new Events(
                     !isUnary && Preconditions.requiresLeader(headers)
-                            ? server.leaderMonitor().start(this, call -> handler.start(call, headers, context))
+                            ? server.leaderMonitor()
+                                    .start(this, call -> handler.start(call, headers, context))
                             : handler.start(this, headers, context));
         } catch (RuntimeException | Error e) {
             // A call that fails to start gets no callback.
@@ -106,16 +123,18 @@ final class GrpcCall<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT
 
     @Override
     public void close(Status status, Metadata trailers) {
-        if (isUnary) server.slowRequests().logIfSlow(this, elapsedNanos(), status, request, response);
+        if (isUnary) {
+            server.slowRequests().logIfSlow(this, elapsedNanos(), status, request, response);
+        }
         end(status);
         super.close(status, trailers);
     }
 
     private long elapsedNanos() {
- return server.slowRequests().nanoTime() - startNanos;
-}
+        return server.slowRequests().nanoTime() - startNanos;
+    }
 
-private boolean end(Status status) {
+    private boolean end(Status status) {
         return end(status, status, status);
     }
 
@@ -131,11 +150,17 @@ private boolean end(Status status) {
         // A slow client may keep the call open for long, and the response is no longer charged.
         response = null;
         if (server.pipeline().isAuditing() && !failedPrecondition) {
-            RpcAudit.record(context, rpc.method, rpc.isWrite(firstRequest), audited, onlyResponse, () -> rpc.targets(firstRequest, onlyResponse));
+            RpcAudit.record(
+                    context,
+                    rpc.method,
+                    rpc.isWrite(firstRequest),
+                    audited,
+                    onlyResponse,
+                    () -> rpc.targets(firstRequest, onlyResponse));
         }
-        
+
         metrics.countCompletion(counted, elapsedNanos());
-        
+
         RequestTrace trace = context.trace();
         if (trace != null) trace.end(traced);
         return true;
@@ -151,7 +176,8 @@ private boolean end(Status status) {
         public void onMessage(ReqT message) {
             RequestTrace trace = context.trace();
             if (trace != null) {
-                trace.startOperation(parent -> OperationSpans.start(parent, rpc.method.getFullMethodName(), message));
+                trace.startOperation(parent ->
+                        OperationSpans.start(parent, rpc.method.getFullMethodName(), message));
             }
             metrics.received.increment();
             if (failedPrecondition) return;
@@ -171,7 +197,10 @@ private boolean end(Status status) {
         @Override
         public void onCancel() {
             // The cause is a failure of the transport, or else the client has cancelled the call.
-            Status cause = Context.current().cancellationCause() instanceof StatusRuntimeException failure ? failure.getStatus() : Status.CANCELLED;
+            Status cause =
+                    Context.current().cancellationCause() instanceof StatusRuntimeException failure
+                            ? failure.getStatus()
+                            : Status.CANCELLED;
             if (cause.getCode() != Status.Code.CANCELLED) metrics.countStreamFailure("receive");
             Deadline deadline = grpcContext.getDeadline();
             boolean expired = deadline != null && deadline.isExpired();
@@ -183,7 +212,9 @@ private boolean end(Status status) {
         public void onComplete() {
             // If the handler did not close the call, the transport did, because a request was
             // unreadable or a callback threw.
-            if (end(Status.INTERNAL, Status.INTERNAL, Status.UNKNOWN)) metrics.countStreamFailure("receive");
+            if (end(Status.INTERNAL, Status.INTERNAL, Status.UNKNOWN)) {
+                metrics.countStreamFailure("receive");
+            }
             super.onComplete();
         }
     }

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.rpc;
 
-import java.util.function.Function;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -20,13 +19,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Closes the streams of clients that require a leader once this member has had no leader for three
  * election timeouts, so that the clients can reconnect to a member that is not partitioned. Polls
  * for the leader only while such streams are open.
  */
-public final class LeaderMonitor   {
+public final class LeaderMonitor {
     private static final int MAX_LEADERLESS_TIMEOUTS = 3;
 
     private final BooleanSupplier hasLeader;
@@ -52,8 +52,10 @@ public final class LeaderMonitor   {
     }
 
     /** Starts the handler of a stream that requires a leader, and monitors it until it ends. */
-    <ReqT, RespT> ServerCall.Listener<ReqT> start(ServerCall<ReqT, RespT> call, Function<ServerCall<ReqT, RespT>, ServerCall.Listener<ReqT>> handler) {
-CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call);
+    <ReqT, RespT> ServerCall.Listener<ReqT> start(
+            ServerCall<ReqT, RespT> call,
+            Function<ServerCall<ReqT, RespT>, ServerCall.Listener<ReqT>> handler) {
+        CloseableCall<ReqT, RespT> closeableCall = new CloseableCall<>(call);
         ServerCall.Listener<ReqT> listener = handler.apply(closeableCall);
         // Only now, because a call that fails to start gets no callback to unregister it.
         registerCall(closeableCall);

@@ -1,14 +1,10 @@
 package io.quorate.engine.service.v3.rpc;
 
-import io.grpc.Grpc;
-import java.net.InetSocketAddress;
-import io.grpc.Metadata;
-import io.quorate.engine.service.tracing.RequestTrace;
-import io.grpc.ServerCall;
-import io.quorate.engine.service.tracing.Tracer;
-import io.quorate.engine.state.watch.WatchMessage;
 import com.google.protobuf.ByteString;
 
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
@@ -19,24 +15,30 @@ import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.tracing.TraceSpan;
+import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.state.model.ZeroCopyBytes;
+import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 
 import org.jspecify.annotations.Nullable;
 
+import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Starts the spans of calls and of etcd's operations. Fields are listed explicitly per request type, so a new
- * field cannot leak a value or a password into a trace.
+ * Starts the spans of calls and of etcd's operations. Fields are listed explicitly per request
+ * type, so a new field cannot leak a value or a password into a trace.
  */
 public final class OperationSpans {
-    private static final Metadata.Key<String> TRACEPARENT = Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> TRACESTATE = Metadata.Key.of("tracestate", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> TRACEPARENT =
+            Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> TRACESTATE =
+            Metadata.Key.of("tracestate", Metadata.ASCII_STRING_MARSHALLER);
     private static final byte[] MIN_KEY = {0};
 
     private OperationSpans() {}
@@ -46,13 +48,20 @@ public final class OperationSpans {
      *
      * @param longLived whether the call may stay open indefinitely
      */
-    static @Nullable RequestTrace startCall(Tracer tracer, ServerCall<?, ?> call, Metadata headers, boolean longLived) {
+    static @Nullable RequestTrace startCall(
+            Tracer tracer, ServerCall<?, ?> call, Metadata headers, boolean longLived) {
         String method = call.getMethodDescriptor().getFullMethodName();
-        TraceSpan span = tracer.startCall(method, headers.get(TRACEPARENT), headers.get(TRACESTATE), longLived);
+        TraceSpan span =
+                tracer.startCall(
+                        method, headers.get(TRACEPARENT), headers.get(TRACESTATE), longLived);
         if (span == null) return null;
         span.set("rpc.system.name", "grpc").set("rpc.method", method);
-        if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress local) {
-            String address = local.getAddress() == null ? local.getHostString() : local.getAddress().getHostAddress();
+        if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)
+                instanceof InetSocketAddress local) {
+            String address =
+                    local.getAddress() == null
+                            ? local.getHostString()
+                            : local.getAddress().getHostAddress();
             span.set("server.address", address).set("server.port", local.getPort());
         }
         return new RequestTrace(span);
@@ -61,7 +70,9 @@ public final class OperationSpans {
     /** Starts or ends the span of a watcher, if a message is the first or the last for it. */
     public static void onWatchMessage(RequestTrace trace, WatchMessage message) {
         switch (message) {
-            case WatchMessage.Created created -> trace.startWatch(created.watchId(), parent -> startWatch(parent, created.query()));
+            case WatchMessage.Created created ->
+                    trace.startWatch(
+                            created.watchId(), parent -> startWatch(parent, created.query()));
             case WatchMessage.Canceled canceled -> trace.endWatch(canceled.watchId());
             case WatchMessage.Compacted compacted -> trace.endWatch(compacted.watchId());
             default -> {}

@@ -17,9 +17,10 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Checks the preconditions of every call, in etcd's order: the cluster version is known, the
- * client's API version is valid UTF-8, and there is a leader if the client requires one. A learner then rejects the methods that need a voting member. Thread-safe.
+ * client's API version is valid UTF-8, and there is a leader if the client requires one. A learner
+ * then rejects the methods that need a voting member. Thread-safe.
  */
-public final class Preconditions   {
+public final class Preconditions {
     /** Read as bytes, because gRPC's string marshaller would replace non-ASCII characters. */
     private static final Metadata.Key<byte[]> CLIENT_VERSION_HEADER =
             InternalMetadata.keyOf("client-api-version", new RawMarshaller());
@@ -49,10 +50,12 @@ public final class Preconditions   {
      */
     public Preconditions(
             BooleanSupplier clusterVersionKnown,
-            BooleanSupplier hasLeader, BooleanSupplier isLearner, MetricRegistry metrics) {
+            BooleanSupplier hasLeader,
+            BooleanSupplier isLearner,
+            MetricRegistry metrics) {
         this.clusterVersionKnown = clusterVersionKnown;
         this.hasLeader = hasLeader;
- this.isLearner = isLearner;
+        this.isLearner = isLearner;
         this.metrics = metrics;
     }
 

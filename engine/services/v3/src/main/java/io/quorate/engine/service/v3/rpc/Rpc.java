@@ -1,27 +1,29 @@
 package io.quorate.engine.service.v3.rpc;
 
-import io.quorate.engine.service.pipeline.Access;
-import io.quorate.engine.service.policy.AuditTargets;
-import java.util.function.BiConsumer;
-import java.util.function.BiPredicate;
-import io.quorate.engine.state.model.EtcdError;
-import java.util.function.Function;
-import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import com.google.protobuf.MessageLite;
+
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.function.Predicate;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.policy.RequestLimiter;
 import io.grpc.ServerCall;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.policy.RequestLimiter;
+import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.state.model.EtcdError;
 
+import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Declares how the pipeline treats one gRPC method. The last call of a declaration attaches the
@@ -44,9 +46,12 @@ import io.quorate.engine.service.v3.response.StreamedResponse;
  */
 public final class Rpc<ReqT, RespT> {
     /** Uses the message that etcd returns when it is overloaded. */
-    private static final Status TOO_MANY_REQUESTS = Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.TOO_MANY_REQUESTS.message());
+    private static final Status TOO_MANY_REQUESTS =
+            Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.TOO_MANY_REQUESTS.message());
 
-    /** Returns the response to a request, or throws. Runs on the call's own thread, and may block. */
+    /**
+     * Returns the response to a request, or throws. Runs on the call's own thread, and may block.
+     */
     public interface Handler<T, R> {
         R handle(T request, RequestContext context);
     }
@@ -109,7 +114,9 @@ public final class Rpc<ReqT, RespT> {
         return this;
     }
 
-    /** Declares that the method changes nothing. It is audited only if denied, or if all calls are. */
+    /**
+     * Declares that the method changes nothing. It is audited only if denied, or if all calls are.
+     */
     public Rpc<ReqT, RespT> readOnly() {
         isReadOnly = true;
         return this;
@@ -127,7 +134,10 @@ public final class Rpc<ReqT, RespT> {
         return this;
     }
 
-    /** Takes the audit targets of a {@link #unary} method from its response instead, if there is one. */
+    /**
+     * Takes the audit targets of a {@link #unary} method from its response instead, if there is
+     * one.
+     */
     public Rpc<ReqT, RespT> auditResponse(BiConsumer<RespT, AuditTargets> targets) {
         responseTargets = targets;
         return this;
@@ -173,31 +183,50 @@ public final class Rpc<ReqT, RespT> {
 
     /** Like {@link #largeUnary(Handler)}, with a validator. */
     public <T> Route<ReqT, RespT> largeUnary(Function<ReqT, T> validator, Handler<T, ?> handler) {
-        return new Route<>(this, (call, headers, context) ->
-                ServerCalls.<ReqT, RespT>asyncUnaryCall((request, observer) -> {
-                    var responses = ignoreCancellation(observer);
-                    Object response;
-                    try {
-                        response = handler.handle(accept(request, validator, context), context);
-                    } catch (RuntimeException failure) {
-                        observer.onError(toStatus.apply(failure).asRuntimeException());
-                        return;
-                    }
-                    UnaryResponses.send(responses, response);
-                }).startCall(call, headers));
+        return new Route<>(
+                this,
+                (call, headers, context) ->
+                        ServerCalls.<ReqT, RespT>asyncUnaryCall(
+                                        (request, observer) -> {
+                                            var responses = ignoreCancellation(observer);
+                                            Object response;
+                                            try {
+                                                response =
+                                                        handler.handle(
+                                                                accept(request, validator, context),
+                                                                context);
+                                            } catch (RuntimeException failure) {
+                                                observer.onError(
+                                                        toStatus.apply(failure)
+                                                                .asRuntimeException());
+                                                return;
+                                            }
+                                            UnaryResponses.send(responses, response);
+                                        })
+                                .startCall(call, headers));
     }
 
     /** Attaches the validator and the handler of a method with a stream of responses. */
-    public <T> Route<ReqT, RespT> serverStreaming(Function<ReqT, T> validator, StreamHandler<T, RespT> handler) {
-        return new Route<>(this, (call, headers, context) ->
-                ServerCalls.<ReqT, RespT>asyncServerStreamingCall((request, observer) -> {
-                    var responses = ignoreCancellation(observer);
-                    try {
-                        handler.handle(accept(request, validator, context), responses, context);
-                    } catch (RuntimeException failure) {
-                        observer.onError(toStatus.apply(failure).asRuntimeException());
-                    }
-                }).startCall(call, headers));
+    public <T> Route<ReqT, RespT> serverStreaming(
+            Function<ReqT, T> validator, StreamHandler<T, RespT> handler) {
+        return new Route<>(
+                this,
+                (call, headers, context) ->
+                        ServerCalls.<ReqT, RespT>asyncServerStreamingCall(
+                                        (request, observer) -> {
+                                            var responses = ignoreCancellation(observer);
+                                            try {
+                                                handler.handle(
+                                                        accept(request, validator, context),
+                                                        responses,
+                                                        context);
+                                            } catch (RuntimeException failure) {
+                                                observer.onError(
+                                                        toStatus.apply(failure)
+                                                                .asRuntimeException());
+                                            }
+                                        })
+                                .startCall(call, headers));
     }
 
     /**
@@ -207,17 +236,20 @@ public final class Rpc<ReqT, RespT> {
      * @throws IllegalStateException if the method is rate-limited
      */
     public Route<ReqT, RespT> bidiStreaming(Route.Starter<ReqT, RespT> handler) {
-        if (isRateLimited()) { throw new IllegalStateException("a stream of requests cannot be rate-limited");
+        if (isRateLimited()) {
+            throw new IllegalStateException("a stream of requests cannot be rate-limited");
         }
-        return new Route<>(this, (call, headers, context) -> {
-            try {
-                context.require(access);
-            } catch (RuntimeException failure) {
-                call.close(toStatus.apply(failure), new Metadata());
-                return new ServerCall.Listener<>() {};
-            }
-            return handler.start(call, headers, context);
-        });
+        return new Route<>(
+                this,
+                (call, headers, context) -> {
+                    try {
+                        context.require(access);
+                    } catch (RuntimeException failure) {
+                        call.close(toStatus.apply(failure), new Metadata());
+                        return new ServerCall.Listener<>() {};
+                    }
+                    return handler.start(call, headers, context);
+                });
     }
 
     /**
@@ -235,15 +267,19 @@ public final class Rpc<ReqT, RespT> {
 
     private RequestLimiter.Cost cost(ReqT request) {
         BiPredicate<ReqT, byte[]> hasKeyWithPrefix = Objects.requireNonNull(touchesPrefix);
-        return new RequestLimiter.Cost(((MessageLite) request).getSerializedSize(), prefix -> hasKeyWithPrefix.test(request, prefix), hasPriority);
+        return new RequestLimiter.Cost(
+                ((MessageLite) request).getSerializedSize(),
+                prefix -> hasKeyWithPrefix.test(request, prefix),
+                hasPriority);
     }
 
     boolean isRateLimited() {
- return touchesPrefix != null;
- }
+        return touchesPrefix != null;
+    }
 
-/** Without a cancellation handler, responding to a cancelled call would throw. */
-    private static <RespT> ServerCallStreamObserver<RespT> ignoreCancellation(StreamObserver<RespT> observer) {
+    /** Without a cancellation handler, responding to a cancelled call would throw. */
+    private static <RespT> ServerCallStreamObserver<RespT> ignoreCancellation(
+            StreamObserver<RespT> observer) {
         var responses = (ServerCallStreamObserver<RespT>) observer;
         responses.setOnCancelHandler(() -> {});
         return responses;

@@ -1,19 +1,21 @@
 package io.quorate.engine.service.v3.rpc;
 
-import io.quorate.engine.service.pipeline.AuditEvent;
-import io.quorate.engine.service.policy.AuditTargets;
-import io.quorate.engine.state.model.EtcdError;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.grpc.MethodDescriptor;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.api.proto.ResponseHeader;
-import io.grpc.Status;
-import io.quorate.engine.service.v3.response.StreamedResponse;
-import java.util.function.Supplier;
 
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.service.pipeline.AuditEvent;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.state.model.EtcdError;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
+import java.util.function.Supplier;
 
 /** Describes the outcome of an RPC to the audit step of the pipeline. */
 public final class RpcAudit {
@@ -24,12 +26,26 @@ public final class RpcAudit {
      *
      * @param response a message or a {@link StreamedResponse}; null if there is none
      */
-    public static void record(RequestContext context, MethodDescriptor<?, ?> method, boolean isWrite, Status status, @Nullable Object response, Supplier<AuditTargets> targets) {
-        context.audit(isWrite, isDenied(status), () -> {
-            // The call may have been rejected before it was authenticated.
-            context.identify();
-            return new AuditEvent("/" + method.getFullMethodName(), targets.get(), revision(response), status.getCode().name(), Objects.requireNonNullElse(status.getDescription(), ""));
-        });
+    public static void record(
+            RequestContext context,
+            MethodDescriptor<?, ?> method,
+            boolean isWrite,
+            Status status,
+            @Nullable Object response,
+            Supplier<AuditTargets> targets) {
+        context.audit(
+                isWrite,
+                isDenied(status),
+                () -> {
+                    // The call may have been rejected before it was authenticated.
+                    context.identify();
+                    return new AuditEvent(
+                            "/" + method.getFullMethodName(),
+                            targets.get(),
+                            revision(response),
+                            status.getCode().name(),
+                            Objects.requireNonNullElse(status.getDescription(), ""));
+                });
     }
 
     /** Returns whether a call failed authentication or authorization. */
@@ -44,6 +60,8 @@ public final class RpcAudit {
         if (response instanceof StreamedResponse streamed) return streamed.revision();
         if (!(response instanceof Message message)) return 0;
         FieldDescriptor headerField = message.getDescriptorForType().findFieldByName("header");
-        return headerField != null && message.getField(headerField) instanceof ResponseHeader header ? header.getRevision() : 0;
+        return headerField != null && message.getField(headerField) instanceof ResponseHeader header
+                ? header.getRevision()
+                : 0;
     }
 }

@@ -5,7 +5,6 @@ import io.quorate.api.http.http2.SendBatch;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.service.v3.response.StreamedResponse;
 
-
 /**
  * Completes a unary call with its response.
  *
@@ -15,7 +14,6 @@ import io.quorate.engine.service.v3.response.StreamedResponse;
  */
 final class UnaryResponses {
     private UnaryResponses() {}
-
 
     /** Sends the method's response message or a {@link StreamedResponse}, and closes the call. */
     @SuppressWarnings("unchecked") // only the marshaller depends on the type of a response
@@ -44,6 +42,4 @@ final class UnaryResponses {
         }
         call.onCompleted();
     }
-
-
 }

@@ -1,15 +1,8 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.pipeline.Access;
-import io.quorate.engine.node.Auth;
-import io.quorate.engine.node.Kv;
-import java.util.List;
-import io.grpc.MethodDescriptor;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.Rpc;
 import com.google.protobuf.MessageLite;
 
+import io.grpc.MethodDescriptor;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.AuthDisableRequest;
 import io.quorate.api.proto.AuthDisableResponse;
@@ -48,9 +41,15 @@ import io.quorate.api.proto.AuthenticateRequest;
 import io.quorate.api.proto.AuthenticateResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.Auth;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
 import io.quorate.engine.service.v3.response.StreamedResponse;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Result;
@@ -59,56 +58,91 @@ import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.function.Function;
 
 /**
  * The Auth service. Every request becomes an {@link AuthCommand}, which is authorized when it is
  * applied. Passwords are hashed here, so the Raft log never contains them in plain text.
  */
-public final class AuthService   {
+public final class AuthService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
     /** The heap size of a name or a permission in a response, excluding its bytes. */
     private static final long ELEMENT_OVERHEAD_BYTES = 128;
 
     private final Auth auth;
- private final Kv kv;
+    private final Kv kv;
     private final Passwords passwords;
     private final Responses responses;
     private final ResponseStreamer streamer;
 
     public AuthService(
-            Auth auth, Kv kv,
-            Passwords passwords,
-            Responses responses,
-            ResponseStreamer streamer) {
+            Auth auth, Kv kv, Passwords passwords, Responses responses, ResponseStreamer streamer) {
         this.auth = auth;
- this.kv = kv;
+        this.kv = kv;
         this.passwords = passwords;
         this.responses = responses;
         this.streamer = streamer;
     }
 
-        /** Returns the methods of this service. */
+    /** Returns the methods of this service. */
     public List<Route<?, ?>> routes() {
         return List.of(
-proposed(AuthGrpc.getAuthEnableMethod()).unary(this::authEnable),
-proposed(AuthGrpc.getAuthDisableMethod()).unary(this::authDisable),
-proposed(AuthGrpc.getAuthStatusMethod()).readOnly().unary(this::authStatus),
-Rpc.of(AuthGrpc.getAuthenticateMethod()).access(Access.PUBLIC).audit((request, targets) -> targets.add("user", request.getName())).unary(this::authenticate),
-proposed(AuthGrpc.getUserAddMethod()).audit((request, targets) -> targets.add("user", request.getName())).unary(this::userAdd),
-proposed(AuthGrpc.getUserGetMethod()).readOnly().audit((request, targets) -> targets.add("user", request.getName())).largeUnary(this::userGet),
-proposed(AuthGrpc.getUserListMethod()).readOnly().largeUnary(this::userList),
-proposed(AuthGrpc.getUserDeleteMethod()).audit((request, targets) -> targets.add("user", request.getName())).unary(this::userDelete),
-proposed(AuthGrpc.getUserChangePasswordMethod()).audit((request, targets) -> targets.add("user", request.getName())).unary(this::userChangePassword),
-proposed(AuthGrpc.getUserGrantRoleMethod()).audit((request, targets) -> targets.add("user", request.getUser()).add("role", request.getRole())).unary(this::userGrantRole),
-proposed(AuthGrpc.getUserRevokeRoleMethod()).audit((request, targets) -> targets.add("user", request.getName()).add("role", request.getRole())).unary(this::userRevokeRole),
-proposed(AuthGrpc.getRoleAddMethod()).audit((request, targets) -> targets.add("role", request.getName())).unary(this::roleAdd),
-proposed(AuthGrpc.getRoleGetMethod()).readOnly().audit((request, targets) -> targets.add("role", request.getRole())).largeUnary(this::roleGet),
-proposed(AuthGrpc.getRoleListMethod()).readOnly().largeUnary(this::roleList),
-proposed(AuthGrpc.getRoleDeleteMethod()).audit((request, targets) -> targets.add("role", request.getRole())).unary(this::roleDelete),
-proposed(AuthGrpc.getRoleGrantPermissionMethod()).audit((request, targets) -> targets.add("role", request.getName()).addKeyRange(request.getPerm().getKey(), request.getPerm().getRangeEnd())).unary(this::roleGrantPermission),
-proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> targets.add("role", request.getRole()).addKeyRange(request.getKey(), request.getRangeEnd())).unary(this::roleRevokePermission));
+                proposed(AuthGrpc.getAuthEnableMethod()).unary(this::authEnable),
+                proposed(AuthGrpc.getAuthDisableMethod()).unary(this::authDisable),
+                proposed(AuthGrpc.getAuthStatusMethod()).readOnly().unary(this::authStatus),
+                Rpc.of(AuthGrpc.getAuthenticateMethod())
+                        .access(Access.PUBLIC)
+                        .audit((request, targets) -> targets.add("user", request.getName()))
+                        .unary(this::authenticate),
+                proposed(AuthGrpc.getUserAddMethod())
+                        .audit((request, targets) -> targets.add("user", request.getName()))
+                        .unary(this::userAdd),
+                proposed(AuthGrpc.getUserGetMethod())
+                        .readOnly()
+                        .audit((request, targets) -> targets.add("user", request.getName()))
+                        .largeUnary(this::userGet),
+                proposed(AuthGrpc.getUserListMethod()).readOnly().largeUnary(this::userList),
+                proposed(AuthGrpc.getUserDeleteMethod())
+                        .audit((request, targets) -> targets.add("user", request.getName()))
+                        .unary(this::userDelete),
+                proposed(AuthGrpc.getUserChangePasswordMethod())
+                        .audit((request, targets) -> targets.add("user", request.getName()))
+                        .unary(this::userChangePassword),
+                proposed(AuthGrpc.getUserGrantRoleMethod())
+                        .audit((request, targets) ->
+                                targets.add("user", request.getUser())
+                                        .add("role", request.getRole()))
+                        .unary(this::userGrantRole),
+                proposed(AuthGrpc.getUserRevokeRoleMethod())
+                        .audit((request, targets) ->
+                                targets.add("user", request.getName())
+                                        .add("role", request.getRole()))
+                        .unary(this::userRevokeRole),
+                proposed(AuthGrpc.getRoleAddMethod())
+                        .audit((request, targets) -> targets.add("role", request.getName()))
+                        .unary(this::roleAdd),
+                proposed(AuthGrpc.getRoleGetMethod())
+                        .readOnly()
+                        .audit((request, targets) -> targets.add("role", request.getRole()))
+                        .largeUnary(this::roleGet),
+                proposed(AuthGrpc.getRoleListMethod()).readOnly().largeUnary(this::roleList),
+                proposed(AuthGrpc.getRoleDeleteMethod())
+                        .audit((request, targets) -> targets.add("role", request.getRole()))
+                        .unary(this::roleDelete),
+                proposed(AuthGrpc.getRoleGrantPermissionMethod())
+                        .audit((request, targets) ->
+                                targets.add("role", request.getName())
+                                        .addKeyRange(
+                                                request.getPerm().getKey(),
+                                                request.getPerm().getRangeEnd()))
+                        .unary(this::roleGrantPermission),
+                proposed(AuthGrpc.getRoleRevokePermissionMethod())
+                        .audit((request, targets) ->
+                                targets.add("role", request.getRole())
+                                        .addKeyRange(request.getKey(), request.getRangeEnd()))
+                        .unary(this::roleRevokePermission));
     }
 
     /** Declares a method that the apply loop authorizes; see {@code CommandAuthorizer}. */
@@ -119,20 +153,24 @@ proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> t
     /** Reports whether auth is enabled. Requires no authentication. */
     private AuthStatusResponse authStatus(AuthStatusRequest request, RequestContext context) {
         var status = (Result.AuthStatus) propose(new AuthCommand.Status(), context);
-        return AuthStatusResponse.newBuilder().setHeader(responses.header(status.revision())).setEnabled(status.enabled()).setAuthRevision(status.authRevision()).build();
+        return AuthStatusResponse.newBuilder()
+                .setHeader(responses.header(status.revision()))
+                .setEnabled(status.enabled())
+                .setAuthRevision(status.authRevision())
+                .build();
     }
 
     /** Verifies a user name and password, and returns a token. */
     private AuthenticateResponse authenticate(AuthenticateRequest request, RequestContext context) {
- String user = request.getName();
- String password = request.getPassword();
+        String user = request.getName();
+        String password = request.getPassword();
         auth.tokens().runAndRecordSyncPoint(kv::readBarrier).join();
         if (auth.tokens().isDelegated(user)) return authenticateExternal(user, password, context);
         while (true) {
             AuthState verifiedAuthState = auth.state();
             verifyPassword(verifiedAuthState, user, password);
             AuthCommand.Authenticate command = auth.tokens().newLoginCommand(user);
-            var result = (Result.Authenticated) context.propose( command, Caller.ANONYMOUS);
+            var result = (Result.Authenticated) context.propose(command, Caller.ANONYMOUS);
             String token = auth.tokens().issueToken(command, result);
             // The password may have changed while it was being verified.
             if (verifiedAuthState.revision() == auth.state().revision()) {
@@ -145,11 +183,12 @@ proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> t
         }
     }
 
-    private AuthenticateResponse authenticateExternal(String user, String password, RequestContext context) {
+    private AuthenticateResponse authenticateExternal(
+            String user, String password, RequestContext context) {
         AuthCommand.ExternalLogin login =
                 auth.tokens().newExternalLoginCommand(user, password).join();
         context.setUser(login.user());
-        var result = (Result.Authenticated) context.propose( login, Caller.ANONYMOUS);
+        var result = (Result.Authenticated) context.propose(login, Caller.ANONYMOUS);
         return AuthenticateResponse.newBuilder()
                 .setHeader(responses.header(result.revision()))
                 .setToken(auth.tokens().issueExternalToken(login, result))
@@ -180,22 +219,37 @@ proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> t
         return AuthUserAddResponse.newBuilder().setHeader(update(add, context)).build();
     }
 
-    private AuthUserChangePasswordResponse userChangePassword(AuthUserChangePasswordRequest request, RequestContext context) {
+    private AuthUserChangePasswordResponse userChangePassword(
+            AuthUserChangePasswordRequest request, RequestContext context) {
         String password = request.getPassword();
         String hash = password.isEmpty() ? request.getHashedPassword() : passwords.hash(password);
         var change = new AuthCommand.UserChangePassword(request.getName(), hash);
-        return AuthUserChangePasswordResponse.newBuilder().setHeader(update(change, context)).build();
+        return AuthUserChangePasswordResponse.newBuilder()
+                .setHeader(update(change, context))
+                .build();
     }
 
     /** Returns the roles of a user. */
     private StreamedResponse userGet(AuthUserGetRequest request, RequestContext context) {
         var roles = (Result.Names) propose(new AuthCommand.UserGet(request), context);
-        return stream(roles, header -> AuthUserGetResponse.newBuilder().setHeader(header).addAllRoles(roles.names()).build());
+        return stream(
+                roles,
+                header ->
+                        AuthUserGetResponse.newBuilder()
+                                .setHeader(header)
+                                .addAllRoles(roles.names())
+                                .build());
     }
 
     private StreamedResponse userList(AuthUserListRequest request, RequestContext context) {
         var users = (Result.Names) propose(new AuthCommand.UserList(), context);
-        return stream(users, header -> AuthUserListResponse.newBuilder().setHeader(header).addAllUsers(users.names()).build());
+        return stream(
+                users,
+                header ->
+                        AuthUserListResponse.newBuilder()
+                                .setHeader(header)
+                                .addAllUsers(users.names())
+                                .build());
     }
 
     /** Returns the permissions of a role. */
@@ -205,7 +259,13 @@ proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> t
 
     private StreamedResponse roleList(AuthRoleListRequest request, RequestContext context) {
         var roles = (Result.Names) propose(new AuthCommand.RoleList(), context);
-        return stream(roles, header -> AuthRoleListResponse.newBuilder().setHeader(header).addAllRoles(roles.names()).build());
+        return stream(
+                roles,
+                header ->
+                        AuthRoleListResponse.newBuilder()
+                                .setHeader(header)
+                                .addAllRoles(roles.names())
+                                .build());
     }
 
     private AuthEnableResponse authEnable(AuthEnableRequest request, RequestContext context) {
@@ -218,17 +278,20 @@ proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> t
         return AuthDisableResponse.newBuilder().setHeader(header).build();
     }
 
-    private AuthUserDeleteResponse userDelete(AuthUserDeleteRequest request, RequestContext context) {
+    private AuthUserDeleteResponse userDelete(
+            AuthUserDeleteRequest request, RequestContext context) {
         ResponseHeader header = update(new AuthCommand.UserDelete(request), context);
         return AuthUserDeleteResponse.newBuilder().setHeader(header).build();
     }
 
-    private AuthUserGrantRoleResponse userGrantRole(AuthUserGrantRoleRequest request, RequestContext context) {
+    private AuthUserGrantRoleResponse userGrantRole(
+            AuthUserGrantRoleRequest request, RequestContext context) {
         ResponseHeader header = update(new AuthCommand.UserGrantRole(request), context);
         return AuthUserGrantRoleResponse.newBuilder().setHeader(header).build();
     }
 
-    private AuthUserRevokeRoleResponse userRevokeRole(AuthUserRevokeRoleRequest request, RequestContext context) {
+    private AuthUserRevokeRoleResponse userRevokeRole(
+            AuthUserRevokeRoleRequest request, RequestContext context) {
         ResponseHeader header = update(new AuthCommand.UserRevokeRole(request), context);
         return AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build();
     }
@@ -238,17 +301,20 @@ proposed(AuthGrpc.getRoleRevokePermissionMethod()).audit((request, targets) -> t
         return AuthRoleAddResponse.newBuilder().setHeader(header).build();
     }
 
-    private AuthRoleDeleteResponse roleDelete(AuthRoleDeleteRequest request, RequestContext context) {
+    private AuthRoleDeleteResponse roleDelete(
+            AuthRoleDeleteRequest request, RequestContext context) {
         ResponseHeader header = update(new AuthCommand.RoleDelete(request), context);
         return AuthRoleDeleteResponse.newBuilder().setHeader(header).build();
     }
 
-    private AuthRoleGrantPermissionResponse roleGrantPermission(AuthRoleGrantPermissionRequest request, RequestContext context) {
+    private AuthRoleGrantPermissionResponse roleGrantPermission(
+            AuthRoleGrantPermissionRequest request, RequestContext context) {
         ResponseHeader header = update(new AuthCommand.RoleGrantPermission(request), context);
         return AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build();
     }
 
-    private AuthRoleRevokePermissionResponse roleRevokePermission(AuthRoleRevokePermissionRequest request, RequestContext context) {
+    private AuthRoleRevokePermissionResponse roleRevokePermission(
+            AuthRoleRevokePermissionRequest request, RequestContext context) {
         ResponseHeader header = update(new AuthCommand.RoleRevokePermission(request), context);
         return AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build();
     }

@@ -1,10 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.pipeline.Access;
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.Member;
@@ -19,8 +14,13 @@ import io.quorate.api.proto.MemberRemoveResponse;
 import io.quorate.api.proto.MemberUpdateRequest;
 import io.quorate.api.proto.MemberUpdateResponse;
 import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.RequestValidator;
 import io.quorate.engine.state.model.EtcdError;
@@ -29,7 +29,7 @@ import java.time.InstantSource;
 import java.util.List;
 
 /** The Cluster service, which lists and reconfigures the members. */
-public final class ClusterService   {
+public final class ClusterService {
     /**
      * Response headers of this service have no revision, because membership is independent of the
      * key space.
@@ -46,39 +46,62 @@ public final class ClusterService   {
      * @param clock makes the ID of a new member differ from that of an earlier member with the same
      *     URLs
      */
-    public ClusterService(
-            Cluster cluster, Responses responses, InstantSource clock) {
+    public ClusterService(Cluster cluster, Responses responses, InstantSource clock) {
         this.cluster = cluster;
         this.responses = responses;
         this.clock = clock;
     }
 
-        /** Returns the methods of this service. */
+    /** Returns the methods of this service. */
     public List<Route<?, ?>> routes() {
         return List.of(
-
-                Rpc.of(ClusterGrpc.getMemberAddMethod()).access(Access.ROOT_LINEARIZABLE).auditResponse((response, targets) -> targets.addMember(response.getMember().getID())).unary(this::validateAdd, this::add),
-                Rpc.of(ClusterGrpc.getMemberRemoveMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getID())).unary(this::remove),
-                Rpc.of(ClusterGrpc.getMemberUpdateMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getID())).unary(ClusterService::validateUpdate, this::update),
-                Rpc.of(ClusterGrpc.getMemberPromoteMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getID())).unary(this::promote),
-                Rpc.of(ClusterGrpc.getMemberListMethod()).access(Access.CHECKED_BY_HANDLER).readOnly().unary(this::list));
+                Rpc.of(ClusterGrpc.getMemberAddMethod())
+                        .access(Access.ROOT_LINEARIZABLE)
+                        .auditResponse((response, targets) ->
+                                targets.addMember(response.getMember().getID()))
+                        .unary(this::validateAdd, this::add),
+                Rpc.of(ClusterGrpc.getMemberRemoveMethod())
+                        .access(Access.ROOT_LINEARIZABLE)
+                        .audit((request, targets) -> targets.addMember(request.getID()))
+                        .unary(this::remove),
+                Rpc.of(ClusterGrpc.getMemberUpdateMethod())
+                        .access(Access.ROOT_LINEARIZABLE)
+                        .audit((request, targets) -> targets.addMember(request.getID()))
+                        .unary(ClusterService::validateUpdate, this::update),
+                Rpc.of(ClusterGrpc.getMemberPromoteMethod())
+                        .access(Access.ROOT_LINEARIZABLE)
+                        .audit((request, targets) -> targets.addMember(request.getID()))
+                        .unary(this::promote),
+                Rpc.of(ClusterGrpc.getMemberListMethod())
+                        .access(Access.CHECKED_BY_HANDLER)
+                        .readOnly()
+                        .unary(this::list));
     }
 
     private Command.MemberAdd validateAdd(MemberAddRequest request) {
         List<String> urls = validatedUrls(request.getPeerURLsList());
         long id = MemberIds.joiningMemberId(urls, clock.instant().getEpochSecond());
-        return new Command.MemberAdd(new io.quorate.engine.state.model.Member(id, "", urls, List.of(), request.getIsLearner()));
+        return new Command.MemberAdd(
+                new io.quorate.engine.state.model.Member(
+                        id, "", urls, List.of(), request.getIsLearner()));
     }
 
     /** Adds a voting member or a learner. */
     private MemberAddResponse add(Command.MemberAdd add, RequestContext context) {
         cluster.reconfigure(add).join();
-        return MemberAddResponse.newBuilder().setHeader(header()).setMember(toProto(add.member())).addAllMembers(members()).build();
+        return MemberAddResponse.newBuilder()
+                .setHeader(header())
+                .setMember(toProto(add.member()))
+                .addAllMembers(members())
+                .build();
     }
 
     private MemberRemoveResponse remove(MemberRemoveRequest request, RequestContext context) {
         cluster.reconfigure(new Command.MemberRemove(request.getID())).join();
-        return MemberRemoveResponse.newBuilder().setHeader(header()).addAllMembers(members()).build();
+        return MemberRemoveResponse.newBuilder()
+                .setHeader(header())
+                .addAllMembers(members())
+                .build();
     }
 
     private static Command.MemberUpdate validateUpdate(MemberUpdateRequest request) {
@@ -88,13 +111,19 @@ public final class ClusterService   {
     /** Changes the peer URLs of a member. */
     private MemberUpdateResponse update(Command.MemberUpdate update, RequestContext context) {
         cluster.reconfigure(update).join();
-        return MemberUpdateResponse.newBuilder().setHeader(header()).addAllMembers(members()).build();
+        return MemberUpdateResponse.newBuilder()
+                .setHeader(header())
+                .addAllMembers(members())
+                .build();
     }
 
     /** Promotes a learner that has nearly caught up with the leader's log. */
     private MemberPromoteResponse promote(MemberPromoteRequest request, RequestContext context) {
         cluster.reconfigure(new Command.MemberPromote(request.getID()), context.token()).join();
-        return MemberPromoteResponse.newBuilder().setHeader(header()).addAllMembers(members()).build();
+        return MemberPromoteResponse.newBuilder()
+                .setHeader(header())
+                .addAllMembers(members())
+                .build();
     }
 
     /** Lists the members. A member that has not started yet has an empty name. */

@@ -1,11 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.pipeline.Access;
-import java.util.function.Function;
-import java.util.List;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.Rpc;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.proto.health.HealthCheckRequest;
@@ -14,18 +8,24 @@ import io.quorate.api.proto.health.HealthCheckResponse.ServingStatus;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.health.HealthListResponse;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 
+import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * The gRPC health service. The only known service name is the empty string, which denotes the whole
  * server.
  */
-public final class HealthService   {
+public final class HealthService {
     private static final String WHOLE_SERVER = "";
     private static final long POLL_SECONDS = 1;
 
@@ -43,13 +43,21 @@ public final class HealthService   {
         this.timer = timer;
     }
 
-        /** Returns the methods of this service. */
+    /** Returns the methods of this service. */
     public List<Route<?, ?>> routes() {
         return List.of(
-
-                Rpc.of(HealthGrpc.getCheckMethod()).access(Access.PUBLIC).readOnly().unary(this::check),
-                Rpc.of(HealthGrpc.getListMethod()).access(Access.PUBLIC).readOnly().unary(this::list),
-                Rpc.of(HealthGrpc.getWatchMethod()).access(Access.PUBLIC).readOnly().serverStreaming(Function.identity(), this::watch));
+                Rpc.of(HealthGrpc.getCheckMethod())
+                        .access(Access.PUBLIC)
+                        .readOnly()
+                        .unary(this::check),
+                Rpc.of(HealthGrpc.getListMethod())
+                        .access(Access.PUBLIC)
+                        .readOnly()
+                        .unary(this::list),
+                Rpc.of(HealthGrpc.getWatchMethod())
+                        .access(Access.PUBLIC)
+                        .readOnly()
+                        .serverStreaming(Function.identity(), this::watch));
     }
 
     private HealthCheckResponse check(HealthCheckRequest request, RequestContext context) {
@@ -60,12 +68,17 @@ public final class HealthService   {
     }
 
     private HealthListResponse list(HealthListRequest request, RequestContext context) {
-        return HealthListResponse.newBuilder().putStatuses(WHOLE_SERVER, response(status())).build();
+        return HealthListResponse.newBuilder()
+                .putStatuses(WHOLE_SERVER, response(status()))
+                .build();
     }
 
     /** Sends the current status, and then each change, as the health checking protocol requires. */
-    private void watch(HealthCheckRequest request, ServerCallStreamObserver<HealthCheckResponse> call, RequestContext context) {
-if (!request.getService().equals(WHOLE_SERVER)) {
+    private void watch(
+            HealthCheckRequest request,
+            ServerCallStreamObserver<HealthCheckResponse> call,
+            RequestContext context) {
+        if (!request.getService().equals(WHOLE_SERVER)) {
             call.onNext(response(ServingStatus.SERVICE_UNKNOWN));
             return;
         }

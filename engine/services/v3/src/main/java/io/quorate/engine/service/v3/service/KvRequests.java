@@ -1,17 +1,18 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.policy.AuditTargets;
-import java.util.Comparator;
-import io.quorate.api.proto.DeleteRangeRequest;
-import java.util.List;
 import com.google.protobuf.Message;
+
+import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
-import java.util.stream.Stream;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.state.model.ZeroCopyBytes;
 
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** Describes the keys of KV requests to the rate limits and the audit log. */
 final class KvRequests {
@@ -22,13 +23,16 @@ final class KvRequests {
         return flattenOps(txn).allMatch(RequestOp::hasRequestRange);
     }
 
-    /** Returns whether a request has a key or a range start with a prefix. Compares do not count. */
+    /**
+     * Returns whether a request has a key or a range start with a prefix. Compares do not count.
+     */
     static boolean touchesPrefix(Message request, byte[] prefix) {
         return switch (request) {
             case RangeRequest range -> range.getKey().startsWith(ZeroCopyBytes.of(prefix));
             case PutRequest put -> put.getKey().startsWith(ZeroCopyBytes.of(prefix));
             case DeleteRangeRequest delete -> delete.getKey().startsWith(ZeroCopyBytes.of(prefix));
-            case TxnRequest txn -> flattenOps(txn).anyMatch(op -> touchesPrefix(unwrap(op), prefix));
+            case TxnRequest txn ->
+                    flattenOps(txn).anyMatch(op -> touchesPrefix(unwrap(op), prefix));
             default -> false;
         };
     }
@@ -38,16 +42,21 @@ final class KvRequests {
         switch (request) {
             case RangeRequest range -> targets.addKeyRange(range.getKey(), range.getRangeEnd());
             case PutRequest put -> targets.addKey(put.getKey());
-            case DeleteRangeRequest delete -> targets.addKeyRange(delete.getKey(), delete.getRangeEnd());
+            case DeleteRangeRequest delete ->
+                    targets.addKeyRange(delete.getKey(), delete.getRangeEnd());
             // Writes come first, because the number of targets is limited.
-            case TxnRequest txn -> flattenOps(txn).sorted(Comparator.comparing(RequestOp::hasRequestRange)).forEach(op -> addTargets(unwrap(op), targets));
+            case TxnRequest txn ->
+                    flattenOps(txn)
+                            .sorted(Comparator.comparing(RequestOp::hasRequestRange))
+                            .forEach(op -> addTargets(unwrap(op), targets));
             default -> {}
         }
     }
 
     /** Returns the operations of both branches, including those of nested transactions. */
     private static Stream<RequestOp> flattenOps(TxnRequest txn) {
-        return Stream.of(txn.getSuccessList(), txn.getFailureList()).flatMap(List::stream)
+        return Stream.of(txn.getSuccessList(), txn.getFailureList())
+                .flatMap(List::stream)
                 .flatMap(op -> op.hasRequestTxn() ? flattenOps(op.getRequestTxn()) : Stream.of(op));
     }
 

@@ -5,18 +5,9 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
 import static io.quorate.engine.service.v3.response.ResponseStreamer.INLINE_BYTES;
 
-import io.quorate.engine.service.pipeline.Access;
-import io.quorate.engine.node.Auth;
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.node.Kv;
-import java.util.List;
-import io.quorate.engine.node.Maintenance;
 import com.google.protobuf.Message;
+
 import io.grpc.MethodDescriptor;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.Rpc;
-import io.quorate.engine.node.proposal.Validated;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.CompactionResponse;
@@ -24,8 +15,17 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.node.Auth;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
+import io.quorate.engine.node.proposal.Validated;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.RangeStream;
 import io.quorate.engine.state.command.Command;
@@ -38,6 +38,7 @@ import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.RevisionPins;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -58,31 +59,55 @@ public final class KvService {
     private final ScanExecutor scans = new ScanExecutor(Runtime.getRuntime().availableProcessors());
     private final TxnThrottle txnThrottle;
 
-    public KvService(Kv kv, Auth auth, Maintenance maintenance, Configuration settings, Responses responses, ResponseStreamer streamer, ReadMetrics readMetrics) {
+    public KvService(
+            Kv kv,
+            Auth auth,
+            Maintenance maintenance,
+            Configuration settings,
+            Responses responses,
+            ResponseStreamer streamer,
+            ReadMetrics readMetrics) {
         this.kv = kv;
         this.maxTxnOps = settings.get(MAX_TXN_OPS);
         this.maxChunkBytes = settings.get(MAX_REQUEST_BYTES);
         this.responses = responses;
         this.streamer = streamer;
         this.readMetrics = readMetrics;
-        this.txnThrottle = new TxnThrottle(kv, auth, maintenance.storage(), scans, MAX_THROTTLE_WAIT);
+        this.txnThrottle =
+                new TxnThrottle(kv, auth, maintenance.storage(), scans, MAX_THROTTLE_WAIT);
     }
 
     /** Returns the methods of this service. */
     public List<Route<?, ?>> routes() {
         return List.of(
-
-                onKeys(KVGrpc.getRangeMethod()).readOnly().servedByLearnerIf(RangeRequest::getSerializable).largeUnary(KvService::validateRange, this::range),
-                onKeys(KVGrpc.getRangeStreamMethod()).readOnly().serverStreaming(KvService::validateRangeStream, this::rangeStream),
-                onKeys(KVGrpc.getPutMethod()).largeUnary(request -> validate(new Command.Put(request)), this::put),
-                onKeys(KVGrpc.getDeleteRangeMethod()).largeUnary(request -> validate(new Command.DeleteRange(request)), this::deleteRange),
-                onKeys(KVGrpc.getTxnMethod()).readOnlyIf(KvRequests::isReadOnly).largeUnary(this::validateTxn, this::txn),
-                Rpc.of(KVGrpc.getCompactMethod()).access(Access.ROOT_LINEARIZABLE).unary(this::compact));
+                onKeys(KVGrpc.getRangeMethod())
+                        .readOnly()
+                        .servedByLearnerIf(RangeRequest::getSerializable)
+                        .largeUnary(KvService::validateRange, this::range),
+                onKeys(KVGrpc.getRangeStreamMethod())
+                        .readOnly()
+                        .serverStreaming(KvService::validateRangeStream, this::rangeStream),
+                onKeys(KVGrpc.getPutMethod())
+                        .largeUnary(request -> validate(new Command.Put(request)), this::put),
+                onKeys(KVGrpc.getDeleteRangeMethod())
+                        .largeUnary(
+                                request -> validate(new Command.DeleteRange(request)),
+                                this::deleteRange),
+                onKeys(KVGrpc.getTxnMethod())
+                        .readOnlyIf(KvRequests::isReadOnly)
+                        .largeUnary(this::validateTxn, this::txn),
+                Rpc.of(KVGrpc.getCompactMethod())
+                        .access(Access.ROOT_LINEARIZABLE)
+                        .unary(this::compact));
     }
 
     /** Declares a method whose permission, rate limits and audit record depend on its keys. */
-    private static <ReqT extends Message, RespT> Rpc<ReqT, RespT> onKeys(MethodDescriptor<ReqT, RespT> method) {
-        return Rpc.of(method).access(Access.CHECKED_BY_HANDLER).rateLimited(KvRequests::touchesPrefix).audit(KvRequests::addTargets);
+    private static <ReqT extends Message, RespT> Rpc<ReqT, RespT> onKeys(
+            MethodDescriptor<ReqT, RespT> method) {
+        return Rpc.of(method)
+                .access(Access.CHECKED_BY_HANDLER)
+                .rateLimited(KvRequests::touchesPrefix)
+                .audit(KvRequests::addTargets);
     }
 
     private static RangeQuery validateRange(RangeRequest request) {
@@ -95,14 +120,18 @@ public final class KvService {
     private Object range(RangeQuery query, RequestContext context) {
         return KvReader.retryIfPinLost(
                 () -> readMetrics.timeRange(() -> readRange(query, context)),
-                result -> result.deferred() == null ? responses.range(result) : streamer.range(result, context::isCancelled));
+                result ->
+                        result.deferred() == null
+                                ? responses.range(result)
+                                : streamer.range(result, context::isCancelled));
     }
 
     private RangeResult readRange(RangeQuery query, RequestContext context) {
         if (!query.request().getSerializable()) context.awaitReadIndex();
         BooleanSupplier isCancelled = context::isCancelled;
         Supplier<RangeResult> lookup = () -> kv.reader().range(query, INLINE_BYTES, isCancelled);
-        return context.read(query, () -> readMetrics.timeLookup(() -> scans.read(query, isCancelled, lookup)));
+        return context.read(
+                query, () -> readMetrics.timeLookup(() -> scans.read(query, isCancelled, lookup)));
     }
 
     private static RangeQuery validateRangeStream(RangeRequest request) {
@@ -112,7 +141,10 @@ public final class KvService {
         return query;
     }
 
-    private void rangeStream(RangeQuery query, ServerCallStreamObserver<RangeStreamResponse> stream, RequestContext context) {
+    private void rangeStream(
+            RangeQuery query,
+            ServerCallStreamObserver<RangeStreamResponse> stream,
+            RequestContext context) {
         if (!query.request().getSerializable()) context.awaitReadIndex();
         Runnable recheck = context.beginRead(query);
         var sender = new RangeStreamSender(responses, streamer, stream, context::isCancelled);
@@ -128,7 +160,8 @@ public final class KvService {
     }
 
     private Object deleteRange(Validated<Command.DeleteRange> delete, RequestContext context) {
-        return proposeAndRead(delete, context, result -> responses.deleteRange((Result.DeleteRange) result));
+        return proposeAndRead(
+                delete, context, result -> responses.deleteRange((Result.DeleteRange) result));
     }
 
     private Validated<Command.Txn> validateTxn(TxnRequest request) {
@@ -146,13 +179,17 @@ public final class KvService {
         if (!RequestValidator.isSerializable(txn)) context.awaitReadIndex();
         return KvReader.retryIfPinLost(
                 () -> readOnlyTxn(txn, context),
-                result -> result.deferredRevision() == DeferredRange.NONE ? responses.txn(result) : streamer.readOnlyTxn(result, context::isCancelled));
+                result ->
+                        result.deferredRevision() == DeferredRange.NONE
+                                ? responses.txn(result)
+                                : streamer.readOnlyTxn(result, context::isCancelled));
     }
 
     private Result.Txn readOnlyTxn(Command.Txn txn, RequestContext context) {
         BooleanSupplier isCancelled = context::isCancelled;
         Supplier<Result.Txn> read = () -> kv.reader().txn(txn, INLINE_BYTES, isCancelled);
-        return context.read(txn, () -> readMetrics.timeReadOnlyTxn(() -> scans.read(txn, isCancelled, read)));
+        return context.read(
+                txn, () -> readMetrics.timeReadOnlyTxn(() -> scans.read(txn, isCancelled, read)));
     }
 
     private CompactionResponse compact(CompactionRequest request, RequestContext context) {
@@ -166,11 +203,14 @@ public final class KvService {
      *
      * @param toMessage converts a result that has no deferred ranges
      */
-    private Object proposeAndRead(Validated<?> command, RequestContext context, Function<Result, Object> toMessage) {
+    private Object proposeAndRead(
+            Validated<?> command, RequestContext context, Function<Result, Object> toMessage) {
         RevisionPins.Pin pin = kv.reader().pinReadableRevisions();
         try (pin) {
             Result result = propose(command, context);
-            return result.deferredRevision() == DeferredRange.NONE ? toMessage.apply(result) : streamer.applied(result, context::isCancelled);
+            return result.deferredRevision() == DeferredRange.NONE
+                    ? toMessage.apply(result)
+                    : streamer.applied(result, context::isCancelled);
         }
     }
 

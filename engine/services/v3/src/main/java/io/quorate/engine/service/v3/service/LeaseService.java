@@ -1,16 +1,9 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.pipeline.Access;
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.node.Leases;
 import io.grpc.Metadata;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.tracing.RequestTrace;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.Rpc;
 import io.grpc.ServerCall;
-import io.grpc.stub.ServerCalls;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
@@ -22,9 +15,16 @@ import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseRevokeResponse;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Leases;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.command.Command;
@@ -39,7 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The Lease service. */
-public final class LeaseService   {
+public final class LeaseService {
     /** The TTL reported for a lease that does not exist. */
     private static final long TTL_NOT_FOUND = -1;
 
@@ -57,7 +57,12 @@ public final class LeaseService   {
      *
      * @param connections the connections share of the memory budget
      */
-    public LeaseService(Leases leases, Kv kv, Responses responses, ResponseStreamer streamer, MemoryPool connections) {
+    public LeaseService(
+            Leases leases,
+            Kv kv,
+            Responses responses,
+            ResponseStreamer streamer,
+            MemoryPool connections) {
         this.leases = leases;
         this.kv = kv;
         this.responses = responses;
@@ -70,38 +75,71 @@ public final class LeaseService   {
         return List.of(
 
                 // Every lock and election starts with a grant, so grants have priority.
-                Rpc.of(LeaseGrpc.getLeaseGrantMethod()).access(Access.USER_LINEARIZABLE).rateLimited().withPriority()
+                Rpc.of(LeaseGrpc.getLeaseGrantMethod())
+                        .access(Access.USER_LINEARIZABLE)
+                        .rateLimited()
+                        .withPriority()
                         .audit((request, targets) -> targets.addLease(request.getID()))
-                        .auditResponse((response, targets) -> targets.addLease(response.getID())).unary(this::grant),
-                Rpc.of(LeaseGrpc.getLeaseRevokeMethod()).access(Access.USER_LINEARIZABLE).audit((request, targets) -> targets.addLease(request.getID())).unary(this::revoke),
-                Rpc.of(LeaseGrpc.getLeaseKeepAliveMethod()).access(Access.CHECKED_BY_HANDLER).readOnly().audit((request, targets) -> targets.addLease(request.getID())).bidiStreaming(this::keepAlive),
-                Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod()).access(Access.USER).rateLimited().readOnly().audit((request, targets) -> targets.addLease(request.getID())).largeUnary(this::timeToLive),
-                Rpc.of(LeaseGrpc.getLeaseLeasesMethod()).access(Access.USER).rateLimited().readOnly().largeUnary(this::list));
+                        .auditResponse((response, targets) -> targets.addLease(response.getID()))
+                        .unary(this::grant),
+                Rpc.of(LeaseGrpc.getLeaseRevokeMethod())
+                        .access(Access.USER_LINEARIZABLE)
+                        .audit((request, targets) -> targets.addLease(request.getID()))
+                        .unary(this::revoke),
+                Rpc.of(LeaseGrpc.getLeaseKeepAliveMethod())
+                        .access(Access.CHECKED_BY_HANDLER)
+                        .readOnly()
+                        .audit((request, targets) -> targets.addLease(request.getID()))
+                        .bidiStreaming(this::keepAlive),
+                Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod())
+                        .access(Access.USER)
+                        .rateLimited()
+                        .readOnly()
+                        .audit((request, targets) -> targets.addLease(request.getID()))
+                        .largeUnary(this::timeToLive),
+                Rpc.of(LeaseGrpc.getLeaseLeasesMethod())
+                        .access(Access.USER)
+                        .rateLimited()
+                        .readOnly()
+                        .largeUnary(this::list));
     }
 
     private LeaseGrantResponse grant(LeaseGrantRequest request, RequestContext context) {
         Command command = leases.newGrant(request.getID(), request.getTTL());
         var grant = (Result.LeaseGrant) context.propose(command, context.authorizedCaller());
-        return LeaseGrantResponse.newBuilder().setHeader(responses.header(grant.revision())).setID(grant.id()).setTTL(grant.ttl()).build();
+        return LeaseGrantResponse.newBuilder()
+                .setHeader(responses.header(grant.revision()))
+                .setID(grant.id())
+                .setTTL(grant.ttl())
+                .build();
     }
 
     private LeaseRevokeResponse revoke(LeaseRevokeRequest request, RequestContext context) {
-        Result result = context.propose(new Command.LeaseRevoke(request), context.authorizedCaller());
-        return LeaseRevokeResponse.newBuilder().setHeader(responses.header(result.revision())).build();
+        Result result =
+                context.propose(new Command.LeaseRevoke(request), context.authorizedCaller());
+        return LeaseRevokeResponse.newBuilder()
+                .setHeader(responses.header(result.revision()))
+                .build();
     }
 
-    private ServerCall.Listener<LeaseKeepAliveRequest> keepAlive(ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call, Metadata headers, RequestContext context) {
-        return ServerCalls.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>asyncBidiStreamingCall(observer ->
-                new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) observer, pipelinedRenewals, id -> renew(id, context)))
+    private ServerCall.Listener<LeaseKeepAliveRequest> keepAlive(
+            ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call,
+            Metadata headers,
+            RequestContext context) {
+        return ServerCalls.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>asyncBidiStreamingCall(
+                        observer ->
+                                new KeepAliveStream(
+                                        (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
+                                        pipelinedRenewals,
+                                        id -> renew(id, context)))
                 .startCall(call, headers);
     }
 
     private Object timeToLive(LeaseTimeToLiveRequest request, RequestContext context) {
- Caller caller = context.authorizedCaller();
+        Caller caller = context.authorizedCaller();
         // Listing the keys of a lease requires read permission on all of them.
         if (request.getKeys()) {
-            context.authState()
-                    .requireReadOnKeys(caller, leases.reader().keys(request.getID()));
+            context.authState().requireReadOnKeys(caller, leases.reader().keys(request.getID()));
         }
         Optional<LeaseTimeToLive> timeToLive = leases.timeToLive(request.getID()).join();
         List<byte[]> keys = leases.reader().keys(request.getID());
@@ -134,8 +172,7 @@ public final class LeaseService   {
     /**
      * Finds the keys by scanning the key index, because only it can be read at a pinned revision.
      */
-    private Object streamKeys(
-            LeaseTimeToLiveResponse fields, RequestContext context) {
+    private Object streamKeys(LeaseTimeToLiveResponse fields, RequestContext context) {
         return KvReader.retryIfPinLost(
                 () -> DeferredRange.leaseKeys(fields.getID(), kv.revision()),
                 keys -> {
@@ -146,7 +183,8 @@ public final class LeaseService   {
                             fields,
                             LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER,
                             keys,
-                            scan -> requireReadOnKeys(context, scan), context::isCancelled);
+                            scan -> requireReadOnKeys(context, scan),
+                            context::isCancelled);
                 });
     }
 
@@ -156,7 +194,7 @@ public final class LeaseService   {
     }
 
     private static void requireReadOnKeys(RequestContext context, RangeScan keys) {
- Caller caller = context.authorizedCaller();
+        Caller caller = context.authorizedCaller();
         AuthState auth = context.authState();
         if (!auth.isUnrestricted(caller)) {
             keys.forEachKey(key -> auth.requireReadOnKeys(caller, List.of(key)));
@@ -166,21 +204,21 @@ public final class LeaseService   {
 
     private Object list(LeaseLeasesRequest request, RequestContext context) {
         context.awaitReadIndex();
-        return streamer.leases(leases.reader().count(), () -> {
-            List<Long> ids = leases.ids();
-            requireReadOnLeaseKeys(context, ids);
-            return ids;
-        });
+        return streamer.leases(
+                leases.reader().count(),
+                () -> {
+                    List<Long> ids = leases.ids();
+                    requireReadOnLeaseKeys(context, ids);
+                    return ids;
+                });
     }
-
-
 
     /**
      * Requires read permission on the keys of all leases. As in etcd, one unreadable key fails the
      * whole request.
      */
     private void requireReadOnLeaseKeys(RequestContext context, List<Long> leaseIds) {
- Caller caller = context.authorizedCaller();
+        Caller caller = context.authorizedCaller();
         AuthState auth = context.authState();
         if (!auth.enabled()) {
             return;
@@ -197,7 +235,7 @@ public final class LeaseService   {
             return;
         }
         context.require(Access.USER);
- Caller caller = context.authorizedCaller();
+        Caller caller = context.authorizedCaller();
         context.authState().requireWriteOnKeys(caller, leases.reader().keys(id));
         context.authState().requireCurrentRevision(caller);
     }
@@ -213,7 +251,8 @@ public final class LeaseService   {
                         .setID(id);
         authorizeRenewal(id, context);
         RequestTrace trace = context.trace();
- CompletableFuture<Long> renewal = trace == null ? leases.renew(id) : trace.timeRenewal(id, leases::renew);
- return renewal.thenApply(ttl -> response.setTTL(ttl).build());
+        CompletableFuture<Long> renewal =
+                trace == null ? leases.renew(id) : trace.timeRenewal(id, leases::renew);
+        return renewal.thenApply(ttl -> response.setTTL(ttl).build());
     }
 }

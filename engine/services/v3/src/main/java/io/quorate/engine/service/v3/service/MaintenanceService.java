@@ -1,14 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.pipeline.Access;
-import io.quorate.engine.node.Cluster;
-import io.quorate.engine.node.settings.Configuration;
-import java.util.function.Function;
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.node.Maintenance;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.Rpc;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.LogFields;
@@ -32,10 +23,18 @@ import io.quorate.api.proto.SnapshotRequest;
 import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Kv;
+import io.quorate.engine.node.Maintenance;
 import io.quorate.engine.node.NodeStatus;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.MemberSettings;
+import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.StoreHash;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -47,17 +46,18 @@ import io.quorate.engine.state.mvcc.KvHash;
 
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * The Maintenance service: status, alarms, defragmentation, hashes, snapshots, leadership transfer
  * and downgrade.
  */
-public final class MaintenanceService   {
+public final class MaintenanceService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
     private final Maintenance maintenance;
- private final Cluster cluster;
- private final Kv kv;
+    private final Cluster cluster;
+    private final Kv kv;
     private final Configuration settings;
     private final Responses responses;
 
@@ -67,13 +67,15 @@ public final class MaintenanceService   {
     private final SnapshotSender.Limits snapshotLimits = SnapshotSender.Limits.defaults();
 
     public MaintenanceService(
-            Maintenance maintenance, Cluster cluster, Kv kv,
+            Maintenance maintenance,
+            Cluster cluster,
+            Kv kv,
             Configuration settings,
             Responses responses,
             MetricRegistry metrics) {
         this.maintenance = maintenance;
- this.cluster = cluster;
- this.kv = kv;
+        this.cluster = cluster;
+        this.kv = kv;
         this.settings = settings;
         this.responses = responses;
         this.snapshotDuration =
@@ -86,15 +88,40 @@ public final class MaintenanceService   {
     /** Returns the methods of this service. */
     public List<Route<?, ?>> routes() {
         return List.of(
-
-                Rpc.of(MaintenanceGrpc.getStatusMethod()).access(Access.USER).readOnly().servedByLearnerIf(_ -> true).unary(this::status),
-                Rpc.of(MaintenanceGrpc.getAlarmMethod()).access(Access.CHECKED_BY_HANDLER).readOnlyIf(MaintenanceService::isListing).audit((request, targets) -> targets.add("alarm", request.getAlarm().name())).unary(this::alarm),
-                Rpc.of(MaintenanceGrpc.getDefragmentMethod()).access(Access.ROOT).unary(this::defragment),
-                Rpc.of(MaintenanceGrpc.getHashMethod()).access(Access.ROOT).readOnly().unary(this::hash),
-                Rpc.of(MaintenanceGrpc.getHashKVMethod()).access(Access.ROOT).readOnly().unary(this::hashKv),
-                Rpc.of(MaintenanceGrpc.getSnapshotMethod()).access(Access.ROOT).readOnly().servedByLearnerIf(_ -> true).serverStreaming(Function.identity(), this::snapshot),
-                Rpc.of(MaintenanceGrpc.getMoveLeaderMethod()).access(Access.ROOT_LINEARIZABLE).audit((request, targets) -> targets.addMember(request.getTargetID())).unary(this::moveLeader),
-                Rpc.of(MaintenanceGrpc.getDowngradeMethod()).access(Access.ROOT_LINEARIZABLE).unary(this::downgrade));
+                Rpc.of(MaintenanceGrpc.getStatusMethod())
+                        .access(Access.USER)
+                        .readOnly()
+                        .servedByLearnerIf(_ -> true)
+                        .unary(this::status),
+                Rpc.of(MaintenanceGrpc.getAlarmMethod())
+                        .access(Access.CHECKED_BY_HANDLER)
+                        .readOnlyIf(MaintenanceService::isListing)
+                        .audit((request, targets) ->
+                                targets.add("alarm", request.getAlarm().name()))
+                        .unary(this::alarm),
+                Rpc.of(MaintenanceGrpc.getDefragmentMethod())
+                        .access(Access.ROOT)
+                        .unary(this::defragment),
+                Rpc.of(MaintenanceGrpc.getHashMethod())
+                        .access(Access.ROOT)
+                        .readOnly()
+                        .unary(this::hash),
+                Rpc.of(MaintenanceGrpc.getHashKVMethod())
+                        .access(Access.ROOT)
+                        .readOnly()
+                        .unary(this::hashKv),
+                Rpc.of(MaintenanceGrpc.getSnapshotMethod())
+                        .access(Access.ROOT)
+                        .readOnly()
+                        .servedByLearnerIf(_ -> true)
+                        .serverStreaming(Function.identity(), this::snapshot),
+                Rpc.of(MaintenanceGrpc.getMoveLeaderMethod())
+                        .access(Access.ROOT_LINEARIZABLE)
+                        .audit((request, targets) -> targets.addMember(request.getTargetID()))
+                        .unary(this::moveLeader),
+                Rpc.of(MaintenanceGrpc.getDowngradeMethod())
+                        .access(Access.ROOT_LINEARIZABLE)
+                        .unary(this::downgrade));
     }
 
     /** Lists, activates or deactivates alarms. */
@@ -156,7 +183,10 @@ public final class MaintenanceService   {
         try {
             maintenance.defragment();
         } catch (RuntimeException e) {
-            LOG.log(Level.WARNING, "failed to defragment", LogFields.of("error", String.valueOf(e.getMessage())));
+            LOG.log(
+                    Level.WARNING,
+                    "failed to defragment",
+                    LogFields.of("error", String.valueOf(e.getMessage())));
             throw e;
         }
         LOG.log(Level.INFO, "finished defragment");
@@ -166,18 +196,32 @@ public final class MaintenanceService   {
     /** Returns a hash of the whole store. */
     private HashResponse hash(HashRequest request, RequestContext context) {
         StoreHash hash = maintenance.hash();
-        return HashResponse.newBuilder().setHeader(responses.header(hash.revision())).setHash(hash.hash()).build();
+        return HashResponse.newBuilder()
+                .setHeader(responses.header(hash.revision()))
+                .setHash(hash.hash())
+                .build();
     }
 
-    /** Returns a hash of the key-value history, which is equal on all members for the same revision range. */
+    /**
+     * Returns a hash of the key-value history, which is equal on all members for the same revision
+     * range.
+     */
     private HashKVResponse hashKv(HashKVRequest request, RequestContext context) {
         KvHash hash = maintenance.hashKv(request.getRevision());
-        return HashKVResponse.newBuilder().setHeader(responses.header(hash.revision())).setHash(hash.hash()).setCompactRevision(hash.compactRevision()).setHashRevision(hash.hashRevision()).build();
+        return HashKVResponse.newBuilder()
+                .setHeader(responses.header(hash.revision()))
+                .setHash(hash.hash())
+                .setCompactRevision(hash.compactRevision())
+                .setHashRevision(hash.hashRevision())
+                .build();
     }
 
     /** Validates, enables or cancels a downgrade. */
     private DowngradeResponse downgrade(DowngradeRequest request, RequestContext context) {
-        return DowngradeResponse.newBuilder().setVersion(executeDowngrade(request, context)).setHeader(responses.header(kv.revision())).build();
+        return DowngradeResponse.newBuilder()
+                .setVersion(executeDowngrade(request, context))
+                .setHeader(responses.header(kv.revision()))
+                .build();
     }
 
     /** Performs the action and returns the previous cluster version, such as {@code 3.7}. */
@@ -192,7 +236,9 @@ public final class MaintenanceService   {
                 DowngradeValidator.Version target =
                         DowngradeValidator.parseTarget(request.getVersion());
                 String currentVersion = validateDowngrade(target, context);
-                propose(context, new Command.Downgrade(new DowngradeInfo(true, target.toVersionString())));
+                propose(
+                        context,
+                        new Command.Downgrade(new DowngradeInfo(true, target.toVersionString())));
                 yield currentVersion;
             }
             case CANCEL -> {
@@ -218,14 +264,15 @@ public final class MaintenanceService   {
                 DowngradeValidator.majorMinor(cluster.membership().clusterVersion());
         context.awaitReadIndex();
         DowngradeValidator.validateTarget(
-                target,
-                cluster.membership().clusterVersion(),
-                cluster.membership().downgrade());
+                target, cluster.membership().clusterVersion(), cluster.membership().downgrade());
         return currentVersion;
     }
 
     /** Streams a snapshot of this member's current state. Does not need a leader. */
-    private void snapshot(SnapshotRequest request, ServerCallStreamObserver<SnapshotResponse> stream, RequestContext context) {
+    private void snapshot(
+            SnapshotRequest request,
+            ServerCallStreamObserver<SnapshotResponse> stream,
+            RequestContext context) {
         SnapshotSender.start(maintenance.storage(), stream, snapshotDuration, snapshotLimits);
     }
 
@@ -235,10 +282,9 @@ public final class MaintenanceService   {
         return MoveLeaderResponse.getDefaultInstance();
     }
 
-
     /** Returns this member's local status. Does not need a leader. */
- private StatusResponse status(StatusRequest request, RequestContext context) {
- NodeStatus status = maintenance.status();
+    private StatusResponse status(StatusRequest request, RequestContext context) {
+        NodeStatus status = maintenance.status();
         StatusResponse.Builder response =
                 StatusResponse.newBuilder()
                         .setHeader(responses.header(kv.revision()))

@@ -1,8 +1,7 @@
 package io.quorate.engine.service.v3.service;
 
-import java.util.function.BooleanSupplier;
-import io.grpc.stub.StreamObserver;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
@@ -12,6 +11,8 @@ import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.state.RangeStream;
 
 import org.jspecify.annotations.Nullable;
+
+import java.util.function.BooleanSupplier;
 
 /**
  * Streams a range in chunks, with backpressure. The next chunk is read only when the client is
@@ -34,11 +35,12 @@ final class RangeStreamSender implements Runnable {
     RangeStreamSender(
             Responses responses,
             ResponseStreamer streamer,
-            ServerCallStreamObserver<RangeStreamResponse> observer, BooleanSupplier isCancelled) {
+            ServerCallStreamObserver<RangeStreamResponse> observer,
+            BooleanSupplier isCancelled) {
         this.responses = responses;
         this.streamer = streamer;
         this.observer = observer;
- this.isCancelled = isCancelled;
+        this.isCancelled = isCancelled;
     }
 
     /**
@@ -76,8 +78,7 @@ final class RangeStreamSender implements Runnable {
                             .setRangeResponse(responses.range(chunk.result()))
                             .build());
         } else {
-            try (StreamedResponse response =
-                    streamer.chunk(chunk, isCancelled)) {
+            try (StreamedResponse response = streamer.chunk(chunk, isCancelled)) {
                 ((StreamObserver<Object>) (StreamObserver<?>) observer).onNext(response);
             }
         }

@@ -92,8 +92,7 @@ final class SnapshotSender extends OutputStream {
             ServerCallStreamObserver<SnapshotResponse> observer,
             Histogram durationHistogram,
             Limits limits) {
-        SnapshotSender sender =
-                new SnapshotSender(storage, observer, durationHistogram, limits);
+        SnapshotSender sender = new SnapshotSender(storage, observer, durationHistogram, limits);
         observer.setOnCancelHandler(sender::awaitEnd);
         observer.setOnReadyHandler(sender::wakeUp);
         sender.thread.start();

@@ -37,16 +37,16 @@ final class TxnThrottle {
     private static final long MAX_EXTRA_BYTES = 1L << 30;
 
     private final Kv kv;
- private final Auth auth;
- private final StorageReader storage;
+    private final Auth auth;
+    private final StorageReader storage;
     private final ScanExecutor scans;
     private final Duration maxWait;
     private final Semaphore pendingBytes = new Semaphore(MAX_PENDING_BYTES, /* fair= */ true);
 
     TxnThrottle(Kv kv, Auth auth, StorageReader storage, ScanExecutor scans, Duration maxWait) {
         this.kv = kv;
- this.auth = auth;
- this.storage = storage;
+        this.auth = auth;
+        this.storage = storage;
         this.scans = scans;
         this.maxWait = maxWait;
     }
@@ -57,13 +57,12 @@ final class TxnThrottle {
      * @throws EtcdException TXN_SCANS_TOO_MUCH if it has several scans that exceed the size of the
      *     store by 1 GiB, or OVERLOADED if other transactions keep it waiting for too long
      */
-    <T> T propose(
-            Command.Txn txn, Caller caller, RequestContext context, Supplier<T> proposal) {
+    <T> T propose(Command.Txn txn, Caller caller, RequestContext context, Supplier<T> proposal) {
         TxnScanEstimate estimate = kv.reader().estimateScan(txn, SMALL_BYTES);
         long bytes = estimate.bytes() + estimate.growthBytes();
         if (bytes <= NEGLIGIBLE_BYTES) return proposal.get();
         requirePermission(caller, txn, context);
- boolean isLarge = estimate.bytes() > SMALL_BYTES || bytes >= MAX_PENDING_BYTES;
+        boolean isLarge = estimate.bytes() > SMALL_BYTES || bytes >= MAX_PENDING_BYTES;
         int permits = isLarge ? MAX_PENDING_BYTES : (int) bytes;
         acquire(permits);
         try {
@@ -76,8 +75,7 @@ final class TxnThrottle {
     }
 
     /** Like a transaction, a put that keeps its value costs more than the size of its request. */
-    <T> T propose(
-            Command.Put put, Caller caller, RequestContext context, Supplier<T> proposal) {
+    <T> T propose(Command.Put put, Caller caller, RequestContext context, Supplier<T> proposal) {
         if (!put.request().getIgnoreValue()) return proposal.get();
         var txn = new Command.Txn(List.of(), List.of(put), List.of());
         return propose(txn, caller, context, proposal);

@@ -1,11 +1,5 @@
 package io.quorate.engine.service.v3.watch;
 
-import io.quorate.engine.service.policy.AuditTargets;
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.tracing.RequestTrace;
-import io.quorate.engine.service.v3.rpc.RpcAudit;
-import io.quorate.engine.state.watch.Watches;
-import io.quorate.engine.service.v3.rpc.OperationSpans;
 import com.google.protobuf.UnknownFieldSet;
 
 import io.grpc.Metadata;
@@ -19,7 +13,12 @@ import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
+import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.policy.AuditTargets;
+import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.service.v3.rpc.OperationSpans;
+import io.quorate.engine.service.v3.rpc.RpcAudit;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.ZeroCopyBytes;
@@ -27,6 +26,7 @@ import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
+import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;
 
@@ -83,10 +83,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     WatchCall(
             WatchService service,
-            Watches watches, ServerCall<WatchRequest, EncodedWatchResponse> call, RequestContext context) {
+            Watches watches,
+            ServerCall<WatchRequest, EncodedWatchResponse> call,
+            RequestContext context) {
         this.service = service;
         this.call = call;
- this.context = context;
+        this.context = context;
         this.sendTask = new CoalescingTask(service.sendExecutor(), this::send);
         this.stream = watches.open(sendTask::schedule);
         service.onCallStarted();
@@ -147,13 +149,18 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     private void audit(WatchCreateRequest request, Status status) {
-        RpcAudit.record(context, call.getMethodDescriptor(), /* isWrite= */ false, status, null, () -> new AuditTargets().addKeyRange(request.getKey(), request.getRangeEnd()));
+        RpcAudit.record(
+                context,
+                call.getMethodDescriptor(),
+                /* isWrite= */ false,
+                status,
+                null,
+                () -> new AuditTargets().addKeyRange(request.getKey(), request.getRangeEnd()));
     }
 
     private void closeAfter(Duration remainingSession) {
         ScheduledFuture<?> timer =
-                service.schedule(
-                        () -> requestClose(GrpcStatuses.SESSION_ENDED), remainingSession);
+                service.schedule(() -> requestClose(GrpcStatuses.SESSION_ENDED), remainingSession);
         sessionTimer = timer;
         // finish() may have run before the timer was assigned.
         if (closeStatus != null) timer.cancel(false);
@@ -197,7 +204,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
     }
 
     /**
-     * Called when the call was closed by {@link #finish} or, because there is no leader, by the {@code LeaderMonitor}.
+     * Called when the call was closed by {@link #finish} or, because there is no leader, by the
+     * {@code LeaderMonitor}.
      */
     @Override
     public void onComplete() {
@@ -264,7 +272,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> {
 
     private void send(WatchMessage message, FairYield fairYield) {
         RequestTrace trace = context.trace();
- if (trace != null) OperationSpans.onWatchMessage(trace, message);
+        if (trace != null) OperationSpans.onWatchMessage(trace, message);
         long startNanos = System.nanoTime();
         switch (message) {
             case WatchMessage.Created created -> {

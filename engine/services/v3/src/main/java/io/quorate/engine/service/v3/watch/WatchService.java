@@ -3,10 +3,6 @@ package io.quorate.engine.service.v3.watch;
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
-import io.quorate.engine.service.pipeline.Access;
-import java.util.List;
-import io.quorate.engine.service.v3.rpc.Route;
-import io.quorate.engine.service.v3.rpc.Rpc;
 import io.grpc.MethodDescriptor;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
@@ -15,13 +11,17 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -31,9 +31,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The Watch service. Holds the state shared by all {@link WatchCall}s. Responses are encoded without message objects; see {@link EncodedWatchResponse}.
+ * The Watch service. Holds the state shared by all {@link WatchCall}s. Responses are encoded
+ * without message objects; see {@link EncodedWatchResponse}.
  */
-public final class WatchService   {
+public final class WatchService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
@@ -42,7 +43,7 @@ public final class WatchService   {
     private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
 
     final Responses responses;
-    
+
     final SendMetrics sendMetrics;
     final long maxFragmentBytes;
     private final Watches watches;
@@ -57,7 +58,8 @@ public final class WatchService   {
     private @Nullable ScheduledFuture<?> evictionTimer;
 
     public WatchService(
-            Watches watches, Configuration settings,
+            Watches watches,
+            Configuration settings,
             Responses responses,
             MetricRegistry metrics,
             ScheduledExecutorService timer,
@@ -87,16 +89,23 @@ public final class WatchService   {
         return min;
     }
 
-    /** Returns the method of this service. Each watch is authorized and audited when it is created. */
- public List<Route<?, ?>> routes() {
+    /**
+     * Returns the method of this service. Each watch is authorized and audited when it is created.
+     */
+    public List<Route<?, ?>> routes() {
         MethodDescriptor<WatchRequest, WatchResponse> generatedMethod = WatchGrpc.getWatchMethod();
         MethodDescriptor<WatchRequest, EncodedWatchResponse> method =
                 generatedMethod.toBuilder(
                                 generatedMethod.getRequestMarshaller(),
                                 new EncodedWatchResponse.Marshaller())
                         .build();
-        return List.of(Rpc.of(method).access(Access.CHECKED_BY_HANDLER).readOnly().bidiStreaming((call, _, context) -> new WatchCall(this, watches, call, context)));
-}
+        return List.of(
+                Rpc.of(method)
+                        .access(Access.CHECKED_BY_HANDLER)
+                        .readOnly()
+                        .bidiStreaming(
+                                (call, _, context) -> new WatchCall(this, watches, call, context)));
+    }
 
     /**
      * Starts the timer that frees the memory of stalled calls, which runs while there are calls.

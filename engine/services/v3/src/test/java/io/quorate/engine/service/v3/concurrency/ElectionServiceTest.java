@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.common.util.concurrent.ListenableFuture;
 
 import io.grpc.Context;
@@ -29,6 +28,7 @@ import io.quorate.api.proto.election.LeaderResponse;
 import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.AfterEach;

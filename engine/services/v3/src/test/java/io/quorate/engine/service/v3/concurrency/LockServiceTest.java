@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 
@@ -28,6 +27,7 @@ import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockRequest;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
@@ -23,6 +22,7 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.StateReader;
@@ -48,7 +48,11 @@ class StreamedResponseTest {
     private final StateReader state = server.node.state();
     private final Responses responses = new Responses(server.node.cluster());
     private final ResponseStreamer streamer =
-            new ResponseStreamer(server.node.kv(), responses, server.node.api().memory().responses(), System::nanoTime);
+            new ResponseStreamer(
+                    server.node.kv(),
+                    responses,
+                    server.node.api().memory().responses(),
+                    System::nanoTime);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
     @BeforeEach
@@ -103,7 +107,8 @@ class StreamedResponseTest {
         nested.addSuccessBuilder().setRequestDeleteRange(deleteWithPrevKv("1", "2"));
         nested.addSuccessBuilder().setRequestRange(get("missing"));
         txn.addSuccessBuilder().setRequestRange(getAll().toBuilder().setLimit(3));
-        Result result = server.node.kv().propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
+        Result result =
+                server.node.kv().propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
         byte[] expected = responses.txn((Result.Txn) state.kv().load(result)).toByteArray();
         server.kv.put(put(key(0), "written later"));
 

@@ -6,17 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.function.BooleanSupplier;
-import io.quorate.engine.node.settings.Configuration;
-import java.lang.System.Logger.Level;
-import java.util.Optional;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.InternalMetadata;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
@@ -25,6 +21,7 @@ import io.quorate.api.proto.health.HealthCheckRequest;
 import io.quorate.api.proto.health.HealthCheckResponse;
 import io.quorate.api.proto.health.HealthCheckResponse.ServingStatus;
 import io.quorate.api.proto.health.HealthGrpc;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.service.HealthService;
 
@@ -33,10 +30,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.ResourceBundle;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
@@ -46,10 +45,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
- * Tests the preconditions, metrics and slow-request log of a call, using the health service because it is the simplest service to
- * call.
+ * Tests the preconditions, metrics and slow-request log of a call, using the health service because
+ * it is the simplest service to call.
  */
 class GrpcPipelineTest {
     private static final HealthCheckRequest CHECK_REQUEST = HealthCheckRequest.getDefaultInstance();
@@ -63,10 +63,10 @@ class GrpcPipelineTest {
     private final ScheduledExecutorService healthTimer =
             Executors.newSingleThreadScheduledExecutor();
     private final TestServer member = new TestServer(Configuration.DEFAULT);
- private final ServerServiceDefinition service = bindHealthService();
+    private final ServerServiceDefinition service = bindHealthService();
 
-/** How far the fake clock advances while a call is served. */
- private volatile Duration callDuration = Duration.ZERO;
+    /** How far the fake clock advances while a call is served. */
+    private volatile Duration callDuration = Duration.ZERO;
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
@@ -81,7 +81,7 @@ class GrpcPipelineTest {
         }
         executor.close();
         healthTimer.shutdownNow();
- member.close();
+        member.close();
     }
 
     @Test
@@ -183,10 +183,12 @@ class GrpcPipelineTest {
                 new byte[] {'t', 'r', 'u', 'e'});
         RecordingCall call = new RecordingCall();
         @SuppressWarnings("unchecked") // the types of the Check method
-        var check = (ServerMethodDefinition<HealthCheckRequest, HealthCheckResponse>) service.getMethod(HealthGrpc.getCheckMethod().getFullMethodName());
+        var check =
+                (ServerMethodDefinition<HealthCheckRequest, HealthCheckResponse>)
+                        service.getMethod(HealthGrpc.getCheckMethod().getFullMethodName());
         var _ = check.getServerCallHandler().startCall(call, metadata);
         return call.status == null ? "served" : call.status.getDescription();
-}
+    }
 
     private static String requestsSample(String version, String type, int count) {
         return "etcd_server_client_requests_total{client_api_version=\"%s\",type=\"%s\"} %d\n"
@@ -199,7 +201,7 @@ class GrpcPipelineTest {
     void extensiveMetricsRecordLatency() throws IOException {
         nanoClock.set(0);
         callDuration = Duration.ofMillis(30);
- HealthGrpc.HealthBlockingStub client = startServerAndConnect();
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect();
         client.check(CHECK_REQUEST);
         String labels =
                 "grpc_method=\"Check\",grpc_service=\"grpc.health.v1.Health\",grpc_type=\"unary\"";
@@ -212,7 +214,7 @@ class GrpcPipelineTest {
     @Tag("GS-17")
     void slowCallIsLoggedWithoutPayload() throws InterruptedException {
         callDuration = Duration.ofMillis(301);
- HealthGrpc.HealthBlockingStub client = startServerAndConnect();
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect();
         HealthCheckRequest request = HealthCheckRequest.newBuilder().setService("secret").build();
         assertRejected(Status.Code.NOT_FOUND, "unknown service", () -> client.check(request));
 
@@ -229,26 +231,32 @@ class GrpcPipelineTest {
     @Tag("GS-17")
     void callWithinThresholdIsNotLogged() {
         callDuration = Duration.ofMillis(300);
- HealthGrpc.HealthBlockingStub client = startServerAndConnect();
+        HealthGrpc.HealthBlockingStub client = startServerAndConnect();
         client.check(CHECK_REQUEST);
         assertTrue(log.entries.isEmpty());
     }
 
     private ServerServiceDefinition bindHealthService() {
-        BooleanSupplier checkClusterVersion = () -> {
-            nanoClock.addAndGet(callDuration.toNanos());
-            return clusterVersionKnown.get();
-        };
-        return new GrpcPipeline(member.pipeline, new Preconditions(checkClusterVersion, hasLeader::get, () -> false, metrics),
-                new LeaderMonitor(hasLeader::get, TimeUnit.DAYS.toNanos(1), healthTimer),
-                method -> new RpcMetrics(method, /* recordLatency= */ true, metrics),
-                new SlowRequestLog(Duration.ofMillis(300), nanoClock::get, log), Optional.empty())
-                .bind(new HealthService(isServing::get, healthTimer).routes()).getFirst();
+        BooleanSupplier checkClusterVersion =
+                () -> {
+                    nanoClock.addAndGet(callDuration.toNanos());
+                    return clusterVersionKnown.get();
+                };
+        return new GrpcPipeline(
+                        member.pipeline,
+                        new Preconditions(
+                                checkClusterVersion, hasLeader::get, () -> false, metrics),
+                        new LeaderMonitor(hasLeader::get, TimeUnit.DAYS.toNanos(1), healthTimer),
+                        method -> new RpcMetrics(method, /* recordLatency= */ true, metrics),
+                        new SlowRequestLog(Duration.ofMillis(300), nanoClock::get, log),
+                        Optional.empty())
+                .bind(new HealthService(isServing::get, healthTimer).routes())
+                .getFirst();
     }
 
     private HealthGrpc.HealthBlockingStub startServerAndConnect() {
- server = TestServer.startGrpcServer(List.of(service), executor);
-channel = TestServer.newChannel(server.getPort());
+        server = TestServer.startGrpcServer(List.of(service), executor);
+        channel = TestServer.newChannel(server.getPort());
         return HealthGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 
@@ -274,7 +282,6 @@ channel = TestServer.newChannel(server.getPort());
         metrics.writeText(text);
         return text.toString();
     }
-
 
     /** Passes metadata through as raw bytes, as a non-Java client may send it. */
     private static final class RawMarshaller

@@ -1,13 +1,5 @@
 package io.quorate.engine.service.v3.rpc;
 
-import io.quorate.engine.node.settings.Configuration;
-import java.time.Duration;
-import io.quorate.api.metrics.MetricRegistry;
-import java.util.Optional;
-import java.util.random.RandomGenerator;
-import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.watch.WatchService;
-import java.util.concurrent.ForkJoinPool;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -15,18 +7,26 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.watch.WatchService;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
 
 class LeaderMonitorTest {
     private volatile boolean hasLeader = true;
@@ -44,11 +44,25 @@ class LeaderMonitorTest {
 
     private ServerServiceDefinition monitoredWatchService() {
         var metrics = new MetricRegistry();
-        var watches = new WatchService(server.node.watches(), Configuration.DEFAULT, new Responses(server.node.cluster()), metrics, ForkJoinPool.commonPool(), RandomGenerator.getDefault());
-        return new GrpcPipeline(server.pipeline, new Preconditions(() -> true, () -> true, () -> false, metrics), monitor,
-                method -> new RpcMetrics(method, false, metrics), new SlowRequestLog(Duration.ZERO, System::nanoTime, System.getLogger("test")), Optional.empty())
-                .bind(watches.routes()).getFirst();
-}
+        var watches =
+                new WatchService(
+                        server.node.watches(),
+                        Configuration.DEFAULT,
+                        new Responses(server.node.cluster()),
+                        metrics,
+                        ForkJoinPool.commonPool(),
+                        RandomGenerator.getDefault());
+        return new GrpcPipeline(
+                        server.pipeline,
+                        new Preconditions(() -> true, () -> true, () -> false, metrics),
+                        monitor,
+                        method -> new RpcMetrics(method, false, metrics),
+                        new SlowRequestLog(
+                                Duration.ZERO, System::nanoTime, System.getLogger("test")),
+                        Optional.empty())
+                .bind(watches.routes())
+                .getFirst();
+    }
 
     @AfterEach
     void stop() {

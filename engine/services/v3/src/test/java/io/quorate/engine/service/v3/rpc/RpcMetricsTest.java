@@ -1,11 +1,5 @@
 package io.quorate.engine.service.v3.rpc;
 
-import org.junit.jupiter.api.AfterEach;
-import io.quorate.engine.node.settings.Configuration;
-import java.time.Duration;
-import java.util.Optional;
-import io.quorate.engine.service.v3.TestServer;
-import java.util.concurrent.ForkJoinPool;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -18,12 +12,18 @@ import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.v3.TestServer;
 
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ForkJoinPool;
 
 /** Tests stream failures, which a real client cannot trigger deterministically. */
 @Tag("ME-28")
@@ -50,28 +50,44 @@ final class RpcMetricsTest {
 
     @Test
     void sendFailureIsCounted() throws IOException {
-        var _ = startCall((call, _, _) -> {
-            assertThrows(IllegalStateException.class, () -> call.sendMessage(WatchResponse.getDefaultInstance()));
-            return new ServerCall.Listener<>() {};
-        });
-assertEquals(List.of(FAILURE_SAMPLE_FORMAT.formatted("send") + 1), failureSamples());
+        var _ =
+                startCall((call, _, _) -> {
+                    assertThrows(
+                            IllegalStateException.class,
+                            () -> call.sendMessage(WatchResponse.getDefaultInstance()));
+                    return new ServerCall.Listener<>() {};
+                });
+        assertEquals(List.of(FAILURE_SAMPLE_FORMAT.formatted("send") + 1), failureSamples());
     }
 
     private void cancelCallWith(Status cause) {
         ServerCall.Listener<WatchRequest> listener =
                 startCall((_, _, _) -> new ServerCall.Listener<>() {});
-Context.CancellableContext context = Context.current().withCancellation();
+        Context.CancellableContext context = Context.current().withCancellation();
         context.cancel(cause.asRuntimeException());
         context.run(listener::onCancel);
     }
 
-    private ServerCall.Listener<WatchRequest> startCall(Route.Starter<WatchRequest, WatchResponse> handler) {
-        var pipeline = new GrpcPipeline(server.pipeline, new Preconditions(() -> true, () -> true, () -> false, registry),
-                new LeaderMonitor(() -> true, 1, ForkJoinPool.commonPool()), method -> new RpcMetrics(method, false, registry),
-                new SlowRequestLog(Duration.ZERO, System::nanoTime, System.getLogger("test")), Optional.empty());
+    private ServerCall.Listener<WatchRequest> startCall(
+            Route.Starter<WatchRequest, WatchResponse> handler) {
+        var pipeline =
+                new GrpcPipeline(
+                        server.pipeline,
+                        new Preconditions(() -> true, () -> true, () -> false, registry),
+                        new LeaderMonitor(() -> true, 1, ForkJoinPool.commonPool()),
+                        method -> new RpcMetrics(method, false, registry),
+                        new SlowRequestLog(
+                                Duration.ZERO, System::nanoTime, System.getLogger("test")),
+                        Optional.empty());
         var rpc = Rpc.of(WatchGrpc.getWatchMethod());
         var headers = new Metadata();
-        return new GrpcCall<>(pipeline, rpc, pipeline.metrics().apply(rpc.method), new BrokenCall(), headers).start(handler, headers);
+        return new GrpcCall<>(
+                        pipeline,
+                        rpc,
+                        pipeline.metrics().apply(rpc.method),
+                        new BrokenCall(),
+                        headers)
+                .start(handler, headers);
     }
 
     private List<String> failureSamples() throws IOException {

@@ -14,25 +14,25 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.api.proto.KVGrpc;
+import com.google.protobuf.ByteString;
+
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
-import com.google.protobuf.ByteString;
-
-import io.grpc.Context;
 import io.grpc.Status;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
+import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.PutResponse;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.AfterEach;
@@ -357,13 +357,18 @@ class KvServiceTest {
 
     @SuppressWarnings("unchecked") // the types of the Range method
     private Status rangeInProcess(RangeRequest request) {
-        var range = (ServerMethodDefinition<RangeRequest, RangeResponse>) server.services.getFirst().getMethod(KVGrpc.getRangeMethod().getFullMethodName());
+        var range =
+                (ServerMethodDefinition<RangeRequest, RangeResponse>)
+                        server.services
+                                .getFirst()
+                                .getMethod(KVGrpc.getRangeMethod().getFullMethodName());
         var call = new RecordingCall();
-        ServerCall.Listener<RangeRequest> listener = range.getServerCallHandler().startCall(call, new Metadata());
+        ServerCall.Listener<RangeRequest> listener =
+                range.getServerCallHandler().startCall(call, new Metadata());
         listener.onMessage(request);
         listener.onHalfClose();
         return call.status;
-}
+    }
 
     /** Records the final status and never reports cancellation itself. */
     private static final class RecordingCall extends ServerCall<RangeRequest, RangeResponse> {

@@ -16,7 +16,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import io.grpc.Status;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.RangeRequest;
@@ -25,6 +24,7 @@ import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.AfterEach;

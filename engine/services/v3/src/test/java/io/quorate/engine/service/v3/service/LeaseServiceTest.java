@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -25,6 +24,7 @@ import io.quorate.api.proto.LeaseRevokeResponse;
 import io.quorate.api.proto.LeaseStatus;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 
@@ -62,7 +62,8 @@ class LeaseServiceTest {
         assertEquals(2, serverAssignedLease.getTTL());
         assertEquals("", serverAssignedLease.getError());
         assertEquals(1, serverAssignedLease.getHeader().getRevision());
-        assertEquals(server.node.cluster().memberId(), serverAssignedLease.getHeader().getMemberId());
+        assertEquals(
+                server.node.cluster().memberId(), serverAssignedLease.getHeader().getMemberId());
         LeaseGrantResponse clientAssignedLease = grant(-77, 60);
         assertEquals(-77, clientAssignedLease.getID());
         assertEquals(60, clientAssignedLease.getTTL());

@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import io.grpc.Status;
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.api.proto.AlarmRequest;
@@ -33,6 +32,7 @@ import io.quorate.api.proto.MoveLeaderRequest;
 import io.quorate.api.proto.MoveLeaderResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.AfterEach;
@@ -214,7 +214,9 @@ class MaintenanceServiceTest {
                 Status.Code.FAILED_PRECONDITION,
                 "etcdserver: bad leader transferee",
                 () -> moveLeader(1234));
-        assertEquals(MoveLeaderResponse.getDefaultInstance(), moveLeader(server.node.cluster().memberId()));
+        assertEquals(
+                MoveLeaderResponse.getDefaultInstance(),
+                moveLeader(server.node.cluster().memberId()));
     }
 
     private MoveLeaderResponse moveLeader(long targetId) {

@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Context;
@@ -22,6 +21,7 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.AfterEach;

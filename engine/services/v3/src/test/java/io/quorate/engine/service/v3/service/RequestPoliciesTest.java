@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.CallOptions;
@@ -40,6 +39,7 @@ import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.policy.RequestLimiter;

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Context;
@@ -20,6 +19,7 @@ import io.quorate.api.proto.SnapshotResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.engine.formats.bbolt.BoltCursor;
 import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.AfterEach;
@@ -121,7 +121,8 @@ class SnapshotSenderTest {
             assertArrayEquals(
                     longBytes(server.node.cluster().appliedIndex()),
                     readValue(file, "meta", "consistent_index"));
-            assertArrayEquals(longBytes(server.node.cluster().term()), readValue(file, "meta", "term"));
+            assertArrayEquals(
+                    longBytes(server.node.cluster().term()), readValue(file, "meta", "term"));
         }
     }
 

@@ -11,12 +11,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.Attributes;
-import io.quorate.engine.service.pipeline.Credentials;
-import io.quorate.engine.node.settings.Configuration;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.service.pipeline.Credentials;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Caller;
@@ -35,7 +35,12 @@ import java.util.function.Supplier;
 final class TxnThrottleTest {
     private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final TxnThrottle throttle =
-            new TxnThrottle(server.node.kv(), server.node.auth(), server.node.maintenance().storage(), new ScanExecutor(1), Duration.ZERO);
+            new TxnThrottle(
+                    server.node.kv(),
+                    server.node.auth(),
+                    server.node.maintenance().storage(),
+                    new ScanExecutor(1),
+                    Duration.ZERO);
 
     @BeforeEach
     void putLargeValue() {
@@ -83,11 +88,17 @@ final class TxnThrottleTest {
         assertEquals(
                 "done",
                 throttle.propose(
-                        someRanges, Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> propose(1, () -> "done")));
+                        someRanges,
+                        Caller.ANONYMOUS,
+                        server.pipeline.beginInternal(),
+                        () -> propose(1, () -> "done")));
         Command.Txn manyRanges = new Command.Txn(comparing(256, empty));
         assertOverloaded(() ->
                 throttle.propose(
-                        manyRanges, Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> propose(1, () -> "done")));
+                        manyRanges,
+                        Caller.ANONYMOUS,
+                        server.pipeline.beginInternal(),
+                        () -> propose(1, () -> "done")));
     }
 
     @Test
@@ -110,7 +121,11 @@ final class TxnThrottleTest {
     }
 
     private String propose(PutRequest put) {
-        return throttle.propose(new Command.Put(put), Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> "done");
+        return throttle.propose(
+                new Command.Put(put),
+                Caller.ANONYMOUS,
+                server.pipeline.beginInternal(),
+                () -> "done");
     }
 
     private static TxnRequest comparing(int count, Compare.Builder compare) {
@@ -144,7 +159,11 @@ final class TxnThrottleTest {
     }
 
     private String propose(TxnRequest txn) {
-        return throttle.propose(new Command.Txn(txn), Caller.ANONYMOUS, server.pipeline.beginInternal(), () -> "done");
+        return throttle.propose(
+                new Command.Txn(txn),
+                Caller.ANONYMOUS,
+                server.pipeline.beginInternal(),
+                () -> "done");
     }
 
     @Test
@@ -153,12 +172,22 @@ final class TxnThrottleTest {
         EtcdException failure =
                 assertThrows(
                         EtcdException.class,
-                        () -> throttle.propose(txn, Caller.ANONYMOUS, server.pipeline.begin(Attributes.EMPTY, Credentials.NONE, () -> true, null), () -> "done"));
+                        () ->
+                                throttle.propose(
+                                        txn,
+                                        Caller.ANONYMOUS,
+                                        server.pipeline.begin(
+                                                Attributes.EMPTY,
+                                                Credentials.NONE,
+                                                () -> true,
+                                                null),
+                                        () -> "done"));
         assertEquals(EtcdError.CANCELED, failure.error());
     }
 
     private String propose(int mebibytes, Supplier<String> proposal) {
-        return throttle.propose(scanning(mebibytes), Caller.ANONYMOUS, server.pipeline.beginInternal(), proposal);
+        return throttle.propose(
+                scanning(mebibytes), Caller.ANONYMOUS, server.pipeline.beginInternal(), proposal);
     }
 
     private static Command.Txn scanning(int mebibytes) {

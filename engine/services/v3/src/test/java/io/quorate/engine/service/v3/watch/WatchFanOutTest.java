@@ -2,7 +2,6 @@ package io.quorate.engine.service.v3.watch;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.quorate.engine.node.settings.Configuration;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Metadata;
@@ -15,6 +14,7 @@ import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
 
 import org.junit.jupiter.api.Test;

@@ -12,8 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.state.watch.Watches;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 
@@ -27,11 +25,13 @@ import io.quorate.api.proto.WatchCreateRequest.FilterType;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.MemberSettings;
 import io.quorate.engine.service.v3.NativeGrpcServer;
 import io.quorate.engine.service.v3.TestRequests;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
+import io.quorate.engine.state.watch.Watches;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
