@@ -39,7 +39,6 @@ class QuotaAndDowngradeTest {
     }
 
     private static TestMember start(long quota, SimulatedLog log, StateStore store) {
-
         var config = TestMember.CONFIG.with(QUOTA_BACKEND_BYTES, quota);
         return new TestMember(config, log, store).awaitReady();
     }

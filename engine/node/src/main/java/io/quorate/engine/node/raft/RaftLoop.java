@@ -262,9 +262,9 @@ public final class RaftLoop implements EventLoop {
         if (message.type() == MessageType.HEARTBEAT_RESP) {
             stallDetector.onHeartbeatResponse(raft, message.from(), message.index());
         }
-        if (message.type() == MessageType.PROP && replica.isLeader())
+        if (message.type() == MessageType.PROP && replica.isLeader()) {
             proposals.addForwarded(message);
-        else if (!step(message)) proposals.addDropped(message);
+        } else if (!step(message)) proposals.addDropped(message);
     }
 
     /** Returns whether a message may cause a log write, or a response that must follow one. */
@@ -359,7 +359,6 @@ public final class RaftLoop implements EventLoop {
      * configuration.
      */
     private void campaignIfSoleVoter() {
-
         if (mayCampaign
                 && replica.isSoleVoter()
                 && applied.index() >= initialCommit

@@ -58,7 +58,6 @@ public record ServerTls(Optional<TlsContexts> client, Optional<TlsContexts> peer
      *     certificate
      */
     public static ServerTls of(ServerConfig config) {
-
         ListenerGroup peerListeners =
                 new ListenerGroup(
                         "peer",

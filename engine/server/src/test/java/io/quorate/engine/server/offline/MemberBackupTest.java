@@ -68,14 +68,15 @@ class MemberBackupTest {
                 new SnapshotRestore.Request(
                         directory.resolve(dataDirName).resolve("member/snap/db"),
                         true,
-                        0,
-                        "default",
-                        SnapshotRestore.DEFAULT_PEER_URL,
-                        SnapshotRestore.DEFAULT_CLUSTER,
-                        "token",
-                        directory.resolve("restored"),
-                        Optional.empty(),
-                        Storage.of("file")),
+                        new RestoredMember(
+                                0,
+                                "default",
+                                SnapshotRestore.DEFAULT_PEER_URL,
+                                SnapshotRestore.DEFAULT_CLUSTER,
+                                "token",
+                                directory.resolve("restored"),
+                                Optional.empty(),
+                                Storage.of("file"))),
                 (message, fields) -> {});
     }
 

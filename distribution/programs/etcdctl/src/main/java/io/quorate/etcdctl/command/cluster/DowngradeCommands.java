@@ -8,7 +8,6 @@ import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.etcdctl.connection.CommandContext;
-import io.quorate.etcdctl.connection.EtcdctlClient;
 
 /** The {@code downgrade} commands. */
 public final class DowngradeCommands {
@@ -62,11 +61,9 @@ public final class DowngradeCommands {
                         .setAction(action)
                         .setVersion(Latin1Strings.decodeUtf8(version))
                         .build();
-        try (EtcdctlClient client = context.connect()) {
-            context.printer()
-                    .downgrade(
-                            invocation.command().name(),
-                            client.write(MaintenanceGrpc.getDowngradeMethod(), request));
-        }
+        context.printer()
+                .downgrade(
+                        invocation.command().name(),
+                        context.write(MaintenanceGrpc.getDowngradeMethod(), request));
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.etcdctl.command.concurrency;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.client.Watch;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
@@ -116,7 +117,7 @@ public final class ElectCommand {
             RangeRequest oldestKeyRequest =
                     RangeRequest.newBuilder()
                             .setKey(prefix)
-                            .setRangeEnd(KeyRanges.prefixEnd(prefix))
+                            .setRangeEnd(Keys.prefixEnd(prefix))
                             .setSortTarget(RangeRequest.SortTarget.CREATE)
                             .setSortOrder(RangeRequest.SortOrder.ASCEND)
                             .setLimit(1)
