@@ -14,6 +14,7 @@ import static io.quorate.engine.node.settings.PluginSettings.PLUGINS;
 import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_LOG;
 import static io.quorate.engine.node.settings.PluginSettings.STORAGE_STATE;
+import static io.quorate.engine.node.settings.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.quorate.engine.node.settings.SecuritySettings.CORS;
 import static io.quorate.engine.node.settings.SecuritySettings.HOST_WHITELIST;
 import static io.quorate.engine.server.StartException.runWrappingConfigErrors;
@@ -28,6 +29,7 @@ import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.api.tls.x509.CommonName;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
@@ -67,6 +69,7 @@ import io.quorate.engine.server.storage.StartupDefragmenter;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.engine.service.http.HttpRoutes;
+import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.StorageProvider;
@@ -171,7 +174,7 @@ final class Startup {
         ClientSockets sockets = resources.add(ClientSockets.bind(config));
         backup.ifPresent(lifecycle::subscribe);
         Node node = resources.add(startNode(cluster, stores, network));
-        authentication.ifPresent(node.authentication()::delegateTo);
+        authentication.ifPresent(node.auth().tokens()::delegateTo);
         admission.ifPresent(node.admission()::enable);
         network.nodeStarted(node);
         lifecycle.nodeStarted(node);
@@ -181,9 +184,15 @@ final class Startup {
         policies.audit().ifPresent(resources::add);
 
         // 5. Serve peers and clients.
+        var pipeline =
+                new Pipeline(
+                        node.api(),
+                        policies,
+                        config.get(CLIENT_CERT_AUTH) ? CommonName::of : _ -> Optional.empty());
         var routes =
                 new HttpRoutes(
-                        node,
+                        node.api(),
+                        pipeline,
                         metrics,
                         config.get(CORS),
                         config.get(HOST_WHITELIST),
@@ -191,7 +200,8 @@ final class Startup {
                         config.storage().backendName(),
                         tracer);
         var services =
-                new ClientServices(config, node, routes, extensions, metrics, policies, tracer);
+                new ClientServices(
+                        config, node.api(), routes, extensions, metrics, pipeline, tracer);
         var listeners =
                 resources.add(
                         new ClientListeners(
@@ -359,7 +369,7 @@ final class Startup {
     private void logServing(Node node, PeerNetwork network) {
         logPeerAddresses("serving peer traffic", network);
         Map<String, Object> fields =
-                LogFields.of("local-member-id", Long.toHexString(node.memberId()));
+                LogFields.of("local-member-id", Long.toHexString(node.cluster().memberId()));
         fields.putAll(ConfigLogFields.addressFields(config));
         LOG.log(INFO, "now serving peer/client/metrics", fields);
     }

@@ -3,20 +3,15 @@ package io.quorate.engine.service.host.call;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.quorate.engine.service.extension.CallAuthenticator;
 import io.quorate.engine.service.extension.ServiceHostEnv;
 import io.quorate.engine.service.host.memory.ListenerMemory;
-import io.quorate.engine.service.policy.AuditTrail;
+import io.quorate.engine.service.pipeline.Pipeline;
 
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
-/**
- * What calls use of the member: the v3 API, authentication, the audit trail and memory.
- * Thread-safe.
- */
+/** What calls use of the member: the v3 API, the request pipeline and memory. Thread-safe. */
 public final class MemberAccess {
     private final ServiceHostEnv env;
     private final ListenerMemory memory;
@@ -41,12 +36,8 @@ public final class MemberAccess {
         return env.maxMessageBytes();
     }
 
-    CallAuthenticator authenticator() {
-        return env.authenticator();
-    }
-
-    Optional<AuditTrail> audit() {
-        return env.audit();
+    Pipeline pipeline() {
+        return env.pipeline();
     }
 
     /** Returns a method of the v3 API. Its responses need not be generated messages. */

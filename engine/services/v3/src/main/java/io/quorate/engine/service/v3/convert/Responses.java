@@ -1,14 +1,14 @@
 package io.quorate.engine.service.v3.convert;
 
 import io.quorate.api.proto.ResponseHeader;
-import io.quorate.engine.node.Node;
+import io.quorate.engine.node.Cluster;
 
 /** Creates the headers of responses. Thread-safe. */
 public final class Responses {
-    private final Node node;
+    private final Cluster cluster;
 
-    public Responses(Node node) {
-        this.node = node;
+    public Responses(Cluster cluster) {
+        this.cluster = cluster;
     }
 
     /**
@@ -16,9 +16,9 @@ public final class Responses {
      */
     public ResponseHeader header(long revision) {
         return ResponseHeader.newBuilder()
-                .setClusterId(node.clusterId())
-                .setMemberId(node.memberId())
-                .setRaftTerm(node.term())
+                .setClusterId(cluster.clusterId())
+                .setMemberId(cluster.memberId())
+                .setRaftTerm(cluster.term())
                 .setRevision(revision)
                 .build();
     }

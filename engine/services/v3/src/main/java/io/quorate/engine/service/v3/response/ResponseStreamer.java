@@ -2,6 +2,7 @@ package io.quorate.engine.service.v3.response;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.engine.node.Kv;
 import io.quorate.engine.state.KvReader;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
@@ -13,7 +14,6 @@ import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.RangeStream;
-import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.DeferredRange;
 import io.quorate.engine.state.model.EtcdError;
@@ -46,7 +46,7 @@ public final class ResponseStreamer {
 
     private static final Duration LIST_TIMEOUT = Duration.ofSeconds(30);
 
-    private final StateReader state;
+    private final Kv kv;
     private final Responses responses;
     private final RangePager pager;
     private final MemoryPool lists;
@@ -56,8 +56,8 @@ public final class ResponseStreamer {
      *
      * @param share the responses share of the memory budget
      */
-    public ResponseStreamer(StateReader state, Responses responses, MemoryPool share) {
-        this.state = state;
+    public ResponseStreamer(Kv kv, Responses responses, MemoryPool share) {
+        this.kv = kv;
         this.responses = responses;
         this.pager = new RangePager(share);
         this.lists = share.partition(share.capacityBytes() / 16);
@@ -79,7 +79,7 @@ public final class ResponseStreamer {
      */
     public StreamedResponse write(
             boolean returnsKeys, Supplier<Result.OpResult> write, BooleanSupplier isCanceled) {
-        try (var _ = returnsKeys ? state.kv().pinReadableRevisions() : null) {
+        try (var _ = returnsKeys ? kv.reader().pinReadableRevisions() : null) {
             Result.OpResult result = write.get();
             try {
                 return result(result, true, isCanceled);
@@ -136,14 +136,15 @@ public final class ResponseStreamer {
     /**
      * Streams a {@code LeaseLeasesResponse}; see {@link #inMemory}.
      *
+     * @param count the approximate number of leases
      * @param ids called once the memory has been reserved
      */
-    public StreamedResponse leases(Supplier<List<Long>> ids) {
-        long revision = state.revision();
+    public StreamedResponse leases(int count, Supplier<List<Long>> ids) {
+        long revision = kv.revision();
         var fields = LeaseLeasesResponse.newBuilder().setHeader(responses.header(revision)).build();
         return inMemory(
                 revision,
-                state.leases().count() * BYTES_PER_LISTED_LEASE,
+                count * BYTES_PER_LISTED_LEASE,
                 () -> fields.toByteString().concat(encodeLeases(ids.get())));
     }
 
@@ -193,7 +194,7 @@ public final class ResponseStreamer {
         return new ResponseEncoder(
                 deferredRevision == DeferredRange.NONE
                         ? null
-                        : state.kv().openReader(deferredRevision, isCanceled),
+                        : kv.reader().openReader(deferredRevision, isCanceled),
                 pager,
                 applied);
     }

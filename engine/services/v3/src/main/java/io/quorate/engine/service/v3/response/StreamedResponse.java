@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.response;
 
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.io.OutputStream;
 import java.io.IOException;
@@ -91,6 +92,16 @@ public sealed class StreamedResponse extends InputStream implements KnownLength 
         return response instanceof StreamedResponse streamed
                 ? streamed.size
                 : ((MessageLite) response).getSerializedSize();
+    }
+
+    /** Sends this response in place of the method's message, and closes it. */
+    @SuppressWarnings("unchecked") // only the marshaller depends on the type of a response
+    public void sendTo(StreamObserver<?> observer) {
+        try {
+            ((StreamObserver<Object>) observer).onNext(this);
+        } finally {
+            close();
+        }
     }
 
     /** Returns the revision in the response header. */

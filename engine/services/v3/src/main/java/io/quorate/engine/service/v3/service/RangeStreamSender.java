@@ -9,6 +9,8 @@ import io.quorate.engine.state.RangeStream;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.function.BooleanSupplier;
+
 /**
  * Streams a range in chunks, with backpressure. The next chunk is read only when the client is
  * ready, and cancellation stops the read. Only the last chunk has the {@code header}, {@code more}
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class RangeStreamSender implements Runnable {
     private final ResponseStreamer streamer;
     private final ServerCallStreamObserver<RangeStreamResponse> observer;
+    private final BooleanSupplier isCancelled;
 
     /** Null before {@link #begin} and after the last chunk. */
     private @Nullable RangeStream chunks;
@@ -27,9 +30,11 @@ final class RangeStreamSender implements Runnable {
 
     RangeStreamSender(
             ResponseStreamer streamer,
-            ServerCallStreamObserver<RangeStreamResponse> observer) {
+            ServerCallStreamObserver<RangeStreamResponse> observer,
+            BooleanSupplier isCancelled) {
         this.streamer = streamer;
         this.observer = observer;
+        this.isCancelled = isCancelled;
     }
 
     /**
@@ -60,7 +65,7 @@ final class RangeStreamSender implements Runnable {
     }
 
     private void sendChunk(RangeStream.Chunk chunk) {
-        UnaryCalls.send(observer, streamer.chunk(chunk, UnaryCalls.cancellationCheck(observer)));
+        streamer.chunk(chunk, isCancelled).sendTo(observer);
         if (chunk.last()) {
             authorizationCheck.run();
             chunks = null;

@@ -3,26 +3,26 @@ package io.quorate.engine.service.v3.watch;
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
-import io.grpc.ServerCall;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.response.StreamedResponse;
-import io.grpc.BindableService;
-import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerCall;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
-import io.quorate.engine.node.Node;
 import io.quorate.engine.node.settings.Configuration;
-import io.quorate.engine.service.v3.config.ServiceSettings;
+import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.v3.convert.Responses;
-import io.quorate.engine.service.v3.interceptor.AuthInterceptor;
-import io.quorate.engine.state.watch.WatchHub;
+import io.quorate.engine.service.v3.rpc.Route;
+import io.quorate.engine.service.v3.rpc.Rpc;
+import io.quorate.engine.state.watch.Watches;
 
 import org.jspecify.annotations.Nullable;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -32,11 +32,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The Watch service. Holds the state shared by all {@link WatchCall}s. It does not extend the
- * generated base class, because responses are encoded without message objects; see {@link
- * EventsField}.
+ * The Watch service. Holds the state shared by all {@link WatchCall}s. Responses are encoded
+ * without message objects; see {@link EventsField}.
  */
-public final class WatchService implements BindableService {
+public final class WatchService {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.service.v3");
 
     /** etcd's allowance for gRPC overhead on top of the maximum request size. */
@@ -45,10 +44,10 @@ public final class WatchService implements BindableService {
     private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
 
     final Responses responses;
-    final AuthInterceptor authenticator;
+
     final SendMetrics sendMetrics;
     final long maxFragmentBytes;
-    private final WatchHub watches;
+    private final Watches watches;
     private final ScheduledExecutorService timer;
     private final RandomGenerator random;
     private final long progressIntervalNanos;
@@ -60,15 +59,13 @@ public final class WatchService implements BindableService {
     private @Nullable ScheduledFuture<?> evictionTimer;
 
     public WatchService(
-            Node node,
-            AuthInterceptor authenticator,
-            ServiceSettings settings,
+            Watches watches,
+            Configuration settings,
             Responses responses,
             MetricRegistry metrics,
             ScheduledExecutorService timer,
             RandomGenerator random) {
-        this.watches = node.state().watches();
-        this.authenticator = authenticator;
+        this.watches = watches;
         this.responses = responses;
         this.sendMetrics = new SendMetrics(metrics);
         this.maxFragmentBytes = (long) settings.get(MAX_REQUEST_BYTES) + GRPC_OVERHEAD_BYTES;
@@ -93,18 +90,20 @@ public final class WatchService implements BindableService {
         return min;
     }
 
-    @Override
-    public ServerServiceDefinition bindService() {
-        var service =
-                ServerServiceDefinition.builder(WatchGrpc.SERVICE_NAME)
-                        .addMethod(WatchGrpc.getWatchMethod(), (call, headers) -> start(call))
-                        .build();
-        return StreamedResponse.allowIn(service);
+    /**
+     * Returns the method of this service. Each watch is authorized and audited when it is created.
+     */
+    public List<Route<?, ?>> routes() {
+        return List.of(
+                Rpc.of(WatchGrpc.getWatchMethod())
+                        .access(Access.CHECKED_BY_HANDLER)
+                        .readOnly()
+                        .bidiStreaming((call, _, context) -> start(call, context)));
     }
 
     @SuppressWarnings("unchecked") // only the marshaller depends on the type of a response
-    private WatchCall start(ServerCall<WatchRequest, ?> call) {
-        return new WatchCall(this, watches, (ServerCall<WatchRequest, StreamedResponse>) call);
+    private WatchCall start(ServerCall<WatchRequest, ?> call, RequestContext context) {
+        return new WatchCall(this, watches, (ServerCall<WatchRequest, StreamedResponse>) call, context);
     }
 
     /**

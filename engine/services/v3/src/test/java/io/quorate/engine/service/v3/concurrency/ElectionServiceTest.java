@@ -28,8 +28,8 @@ import io.quorate.api.proto.election.LeaderResponse;
 import io.quorate.api.proto.election.ProclaimRequest;
 import io.quorate.api.proto.election.ProclaimResponse;
 import io.quorate.api.proto.election.ResignRequest;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +43,7 @@ import java.util.concurrent.TimeUnit;
 class ElectionServiceTest {
     private static final String NOT_LEADER = "election: not leader";
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
     private final ElectionGrpc.ElectionFutureStub elections =
             ElectionGrpc.newFutureStub(server.channel);

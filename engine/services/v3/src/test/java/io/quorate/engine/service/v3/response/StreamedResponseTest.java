@@ -34,8 +34,8 @@ import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
@@ -56,16 +56,16 @@ class StreamedResponseTest {
     private static final int KEY_COUNT = 20;
     private static final long LEASE = 7;
 
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
     private final StateReader state = server.node.state();
-    private final Responses responses = new Responses(server.node);
+    private final Responses responses = new Responses(server.node.cluster());
     private final ResponseStreamer streamer =
-            new ResponseStreamer(state, responses, server.node.memory().responses());
+            new ResponseStreamer(server.node.kv(), responses, server.node.api().memory().responses());
 
     /** Leaves 32 KiB for sorting, and room for one record of this test. */
     private final MemoryPool smallShare = new MemoryPool("responses", 64 << 10);
 
-    private final ResponseStreamer smallStreamer = new ResponseStreamer(state, responses, smallShare);
+    private final ResponseStreamer smallStreamer = new ResponseStreamer(server.node.kv(), responses, smallShare);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
     @BeforeEach
@@ -83,7 +83,7 @@ class StreamedResponseTest {
             assertEquals(0, smallShare.usedBytes());
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
             while (state.kv().pins().count() > 0
-                    || server.node.memory().responses().usedBytes() > 0) {
+                    || server.node.api().memory().responses().usedBytes() > 0) {
                 assertTrue(System.nanoTime() < deadline, "a pin or a buffer was not released");
                 Thread.onSpinWait();
             }
@@ -244,7 +244,7 @@ class StreamedResponseTest {
         ByteString bytes = ByteString.copyFrom(new byte[100_000]);
         try (StreamedResponse response = streamer.inMemory(1, 300_000, () -> bytes)) {
             assertEquals(bytes.size(), response.available());
-            assertEquals(bytes.size(), server.node.memory().responses().usedBytes());
+            assertEquals(bytes.size(), server.node.api().memory().responses().usedBytes());
         }
     }
 
@@ -270,7 +270,7 @@ class StreamedResponseTest {
     }
 
     private Result.Txn propose(TxnRequest.Builder txn) {
-        return (Result.Txn) server.node.propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
+        return (Result.Txn) server.node.kv().propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
     }
 
     private static RangeResponse toMessage(RangeResult result, ResponseHeader header) {

@@ -32,8 +32,8 @@ import io.quorate.api.proto.MoveLeaderRequest;
 import io.quorate.api.proto.MoveLeaderResponse;
 import io.quorate.api.proto.StatusRequest;
 import io.quorate.api.proto.StatusResponse;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -45,7 +45,7 @@ import java.util.List;
  * Tests the Maintenance service. The expected messages, codes and fields are those of etcd 3.7.3.
  */
 class MaintenanceServiceTest {
-    private final TestServer server = new TestServer(ServiceSettings.DEFAULT);
+    private final TestServer server = new TestServer(Configuration.DEFAULT);
 
     @AfterEach
     void stop() {
@@ -214,7 +214,9 @@ class MaintenanceServiceTest {
                 Status.Code.FAILED_PRECONDITION,
                 "etcdserver: bad leader transferee",
                 () -> moveLeader(1234));
-        assertEquals(MoveLeaderResponse.getDefaultInstance(), moveLeader(server.node.memberId()));
+        assertEquals(
+                MoveLeaderResponse.getDefaultInstance(),
+                moveLeader(server.node.cluster().memberId()));
     }
 
     private MoveLeaderResponse moveLeader(long targetId) {

@@ -39,13 +39,13 @@ import io.quorate.api.proto.auth.Permission;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.api.proto.lock.LockRequest;
 import io.quorate.engine.auth.Passwords;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.policy.AuditTrail;
 import io.quorate.engine.service.policy.RequestLimit;
 import io.quorate.engine.service.policy.RequestLimiter;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.TestServer;
 import io.quorate.engine.service.v3.WatchClient;
-import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.spi.audit.AuditListener;
 import io.quorate.spi.audit.AuditRecord;
 
@@ -83,7 +83,7 @@ class RequestPoliciesTest {
         MetricRegistry metrics = new MetricRegistry();
         server =
                 new TestServer(
-                        ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST),
+                        Configuration.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST),
                         new RequestPolicies(
                                 Optional.of(
                                         new AuditTrail(
