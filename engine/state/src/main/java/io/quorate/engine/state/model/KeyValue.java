@@ -11,12 +11,7 @@ package io.quorate.engine.state.model;
  * @param lease the ID of the attached lease, or 0 if there is none
  */
 public record KeyValue(
-        byte[] key,
-        long createRevision,
-        long modRevision,
-        long version,
-        byte[] value,
-        long lease) {
+        byte[] key, long createRevision, long modRevision, long version, byte[] value, long lease) {
     /** Returns this key-value as a message that shares its arrays. */
     public io.quorate.api.proto.mvcc.KeyValue toMessage() {
         return io.quorate.api.proto.mvcc.KeyValue.newBuilder()

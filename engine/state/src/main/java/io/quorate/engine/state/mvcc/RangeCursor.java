@@ -5,10 +5,12 @@ import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.schema.FieldCopier;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the result of a deferred range in pages, as a repeated protobuf field. Stored records are
@@ -74,7 +76,8 @@ public final class RangeCursor {
         advance((entry, records) -> {
             if (!page.hasRemaining()) return false;
             if (element == null) element = scan.element(entry, records);
-            if (!copier.copy(page, KeyValueCodec.fieldHeader(fieldNumber, element.length), element)) {
+            if (!copier.copy(
+                    page, KeyValueCodec.fieldHeader(fieldNumber, element.length), element)) {
                 return false;
             }
             element = null;
@@ -83,7 +86,9 @@ public final class RangeCursor {
         return position - start;
     }
 
-    /** Releases all but a few kilobytes of {@link RangeScan#cursorBytes}, and keeps the position. */
+    /**
+     * Releases all but a few kilobytes of {@link RangeScan#cursorBytes}, and keeps the position.
+     */
     public void trim() {
         element = null;
         if (lastKey != null && lastKey.length > RangeScan.SMALL_KEY_BYTES) {

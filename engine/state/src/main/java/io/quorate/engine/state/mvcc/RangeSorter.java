@@ -4,6 +4,7 @@ import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.index.HeapSize;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

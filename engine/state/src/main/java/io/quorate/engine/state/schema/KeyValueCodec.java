@@ -85,7 +85,12 @@ public final class KeyValueCodec {
     /** Encodes a key-value as its record. */
     public static byte[] encode(KeyValue kv) {
         return encode(
-                kv.key(), kv.createRevision(), kv.modRevision(), kv.version(), kv.value(), kv.lease());
+                kv.key(),
+                kv.createRevision(),
+                kv.modRevision(),
+                kv.version(),
+                kv.value(),
+                kv.lease());
     }
 
     /** Encodes a tombstone, which contains only the key. */

@@ -2,6 +2,7 @@ package io.quorate.engine.state.watch;
 
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.StorageException;
+
 import org.jspecify.annotations.Nullable;
 
 /**

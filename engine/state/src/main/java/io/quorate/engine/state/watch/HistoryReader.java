@@ -1,11 +1,11 @@
 package io.quorate.engine.state.watch;
 
-import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
 import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.mvcc.RevisionPins;
+import io.quorate.engine.state.mvcc.StateSeqLock;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;

@@ -53,7 +53,11 @@ final class PagedEvents implements EventCursor {
     /** The index of the marked event, or -1 if it is in an earlier page. */
     private int markedIndexInPage;
 
-    PagedEvents(PendingEvents message, HistoryReader reader, WatchMemory memory, Runnable onPageLoaded) {
+    PagedEvents(
+            PendingEvents message,
+            HistoryReader reader,
+            WatchMemory memory,
+            Runnable onPageLoaded) {
         this.reader = reader;
         this.memory = memory;
         this.onPageLoaded = onPageLoaded;

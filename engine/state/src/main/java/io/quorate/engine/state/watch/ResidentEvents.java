@@ -1,8 +1,9 @@
 package io.quorate.engine.state.watch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The events of a message that fits in one small page, which is neither charged nor evicted. */
 final class ResidentEvents implements EventCursor {
@@ -32,8 +33,8 @@ final class ResidentEvents implements EventCursor {
     }
 
     /** Adds the previous key-values, or returns an empty list if they make the message large. */
-    private static List<WatchEvent> withPrevious(HistoryReader reader, 
-            List<WatchEvent> events, WatchQuery query, long compactRevision) {
+    private static List<WatchEvent> withPrevious(
+            HistoryReader reader, List<WatchEvent> events, WatchQuery query, long compactRevision) {
         List<WatchEvent> loaded = new ArrayList<>(events.size());
         long remainingBytes = MAX_BYTES;
         try (var previous = reader.previousLoader(query, compactRevision)) {

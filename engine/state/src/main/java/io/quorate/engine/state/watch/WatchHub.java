@@ -265,8 +265,8 @@ public final class WatchHub implements AutoCloseable {
         lock.lock();
         try {
             for (WatcherGroup group : groups) {
- if (group.blocksCompaction(revision)) group.queue.onCompactionCheck();
- }
+                if (group.blocksCompaction(revision)) group.queue.onCompactionCheck();
+            }
         } finally {
             lock.unlock();
         }
@@ -519,7 +519,8 @@ public final class WatchHub implements AutoCloseable {
             rejectionReason = EtcdError.OVERLOADED.message();
         }
         if (rejectionReason != null) {
-            group.queue.enqueueControl(new WatchMessage.Rejected(reader.revision(), rejectionReason));
+            group.queue.enqueueControl(
+                    new WatchMessage.Rejected(reader.revision(), rejectionReason));
             return WatchStream.ALL_WATCHES;
         }
         long id = watchId == 0 ? group.nextFreeId() : watchId;

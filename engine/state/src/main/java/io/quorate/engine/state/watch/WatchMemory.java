@@ -1,6 +1,5 @@
 package io.quorate.engine.state.watch;
 
-import java.util.concurrent.atomic.LongAdder;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 
@@ -9,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Accounts for the memory of all watches. Thread-safe.

@@ -1,6 +1,5 @@
 package io.quorate.engine.state.watch;
 
-
 /**
  * A message on a {@link WatchStream}. Its revision is the store revision when the message was
  * created; only {@link Progress} guarantees that all events up to its revision have been delivered.

@@ -1,12 +1,13 @@
 package io.quorate.engine.state.watch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The undelivered messages of one stream. The {@link WatchHub} adds and evicts them while it holds

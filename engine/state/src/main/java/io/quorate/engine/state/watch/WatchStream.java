@@ -5,7 +5,6 @@ import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
-
 /**
  * A set of watches that share one ordered sequence of messages for a single consumer.
  *

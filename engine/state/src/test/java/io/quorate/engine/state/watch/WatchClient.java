@@ -3,9 +3,9 @@ package io.quorate.engine.state.watch;
 import static io.quorate.engine.state.Requests.bytes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.quorate.engine.state.Requests;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.model.KeyValue;
@@ -47,7 +47,9 @@ public final class WatchClient implements AutoCloseable {
         return messages;
     }
 
-    /** Reads all events of a message, so that it stays valid, and returns other messages unchanged. */
+    /**
+     * Reads all events of a message, so that it stays valid, and returns other messages unchanged.
+     */
     public static WatchMessage load(WatchMessage message) {
         if (!(message instanceof WatchMessage.Events original)) return message;
         EventCursor cursor = original.events();
@@ -62,7 +64,11 @@ public final class WatchClient implements AutoCloseable {
                         .map(record -> record == null ? 0 : record.length)
                         .toList(),
                 measured.stream().map(WatchEvent::previousKeyValueBytes).toList());
-        return new WatchMessage.Events(original.watchId(), original.revision(), new ResidentEvents(events), original.query());
+        return new WatchMessage.Events(
+                original.watchId(),
+                original.revision(),
+                new ResidentEvents(events),
+                original.query());
     }
 
     /** Returns the events of a message, and leaves its cursor where it is. */

@@ -280,7 +280,7 @@ class WatchMemoryTest {
 
     private static EventCursor nextCursor(WatchClient client) {
         var message = assertInstanceOf(WatchMessage.Events.class, client.stream.next());
- return assertInstanceOf(PagedEvents.class, message.events());
+        return assertInstanceOf(PagedEvents.class, message.events());
     }
 
     private static String previousValue(WatchEvent event) {

@@ -503,7 +503,8 @@ class WatchTest {
             assertEquals(1, messages.size());
             WatchMessage.Events events = (WatchMessage.Events) messages.getFirst();
             assertEquals(i, events.watchId());
-            assertEquals(fixture.state.revision(), WatchClient.events(events).getFirst().revision());
+            assertEquals(
+                    fixture.state.revision(), WatchClient.events(events).getFirst().revision());
         }
     }
 

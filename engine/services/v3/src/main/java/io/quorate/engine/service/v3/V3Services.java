@@ -119,8 +119,7 @@ public final class V3Services {
         Maintenance maintenance = node.maintenance();
         MemoryPool connections = node.memory().connections();
         var responses = new Responses(node.cluster());
-        var streamer =
-                new ResponseStreamer(kv, responses, node.memory().responses());
+        var streamer = new ResponseStreamer(kv, responses, node.memory().responses());
         var readMetrics = new ReadMetrics(metrics, System::nanoTime);
         var passwords = new Passwords(settings.get(BCRYPT_COST));
         int maxTxnOps = settings.get(MAX_TXN_OPS);

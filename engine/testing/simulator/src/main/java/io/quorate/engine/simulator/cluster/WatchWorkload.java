@@ -1,10 +1,10 @@
 package io.quorate.engine.simulator.cluster;
 
-import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.simulator.trace.InvariantViolationError;
 import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.model.KeyValue;
+import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;

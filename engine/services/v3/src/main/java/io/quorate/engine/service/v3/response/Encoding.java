@@ -2,8 +2,10 @@ package io.quorate.engine.service.v3.response;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+
 import io.quorate.engine.state.model.ZeroCopyBytes;
 import io.quorate.engine.state.schema.KeyValueCodec;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,9 @@ import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.RangeCursor;
 import io.quorate.engine.state.mvcc.RangeScan;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +14,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads deferred ranges in pages, within the responses share. Thread-safe.

@@ -2,9 +2,6 @@ package io.quorate.engine.service.v3.response;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.engine.state.schema.KeyValueCodec;
-import io.quorate.engine.state.model.KeyValue;
-import java.util.List;
 import io.grpc.Status;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.proto.DeleteRangeResponse;
@@ -15,11 +12,15 @@ import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.DeferredRange;
+import io.quorate.engine.state.model.KeyValue;
 import io.quorate.engine.state.model.RangeResult;
 import io.quorate.engine.state.mvcc.PinnedReader;
 import io.quorate.engine.state.mvcc.RangeScan;
+import io.quorate.engine.state.schema.KeyValueCodec;
 
 import org.jspecify.annotations.Nullable;
+
+import java.util.List;
 
 /**
  * Encodes one result. Key-values that it contains are copied. Deferred ones are only measured, in

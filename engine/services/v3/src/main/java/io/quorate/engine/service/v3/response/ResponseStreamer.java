@@ -2,8 +2,6 @@ package io.quorate.engine.service.v3.response;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.engine.node.Kv;
-import io.quorate.engine.state.KvReader;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
@@ -12,7 +10,9 @@ import io.quorate.api.proto.LeaseLeasesResponse;
 import io.quorate.api.proto.LeaseStatus;
 import io.quorate.api.proto.RangeStreamResponse;
 import io.quorate.api.proto.ResponseHeader;
+import io.quorate.engine.node.Kv;
 import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.state.KvReader;
 import io.quorate.engine.state.RangeStream;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.DeferredRange;
@@ -72,8 +72,8 @@ public final class ResponseStreamer {
     }
 
     /**
-     * Runs a write and streams its result. Throws TIMEOUT instead of COMPACTED if the write has been
-     * applied.
+     * Runs a write and streams its result. Throws TIMEOUT instead of COMPACTED if the write has
+     * been applied.
      *
      * @param returnsKeys whether the result may contain key-values
      */
@@ -168,9 +168,7 @@ public final class ResponseStreamer {
             ByteString bytes = encode.get();
             lists.forceAcquire(bytes.size());
             return StreamedResponse.of(
-                    revision,
-                    new Encoding().add(bytes),
-                    () -> lists.release(bytes.size()));
+                    revision, new Encoding().add(bytes), () -> lists.release(bytes.size()));
         } finally {
             lists.release(heapBytes);
         }

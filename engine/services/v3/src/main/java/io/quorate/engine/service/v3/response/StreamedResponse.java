@@ -1,24 +1,23 @@
 package io.quorate.engine.service.v3.response;
 
-import io.grpc.stub.StreamObserver;
-import java.util.List;
-import java.io.OutputStream;
-import java.io.IOException;
-import io.grpc.Drainable;
 import com.google.protobuf.MessageLite;
 
+import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.StreamObserver;
 import io.quorate.api.common.FairYield;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
 
-
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 
 /**

@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.rpc;
 
-import io.quorate.api.http.http2.SendBatch;
 import com.google.protobuf.MessageLite;
 
 import io.grpc.Metadata;
@@ -10,6 +9,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.http.http2.SendBatch;
 import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.AuditTargets;
@@ -205,7 +205,10 @@ public final class Rpc<ReqT, RespT> {
                                             var responses = ignoreCancellation(observer);
                                             try {
                                                 T valid = accept(request, validator, context);
-                                                complete(handler.handle(valid, context), responses, send);
+                                                complete(
+                                                        handler.handle(valid, context),
+                                                        responses,
+                                                        send);
                                             } catch (RuntimeException failure) {
                                                 observer.onError(
                                                         toStatus.apply(failure)

@@ -5,7 +5,6 @@ import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_TXN_OPS;
 import static io.quorate.engine.service.v3.response.ResponseStreamer.INLINE_BYTES;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.Message;
 
 import io.grpc.MethodDescriptor;
@@ -25,6 +24,7 @@ import io.quorate.engine.service.pipeline.Access;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.RangeStream;
@@ -116,7 +116,9 @@ public final class KvService {
 
     private StreamedResponse range(RangeQuery query, RequestContext context) {
         return streamer.read(
-                () -> new Result.RangeOpResult(readMetrics.timeRange(() -> readRange(query, context))),
+                () ->
+                        new Result.RangeOpResult(
+                                readMetrics.timeRange(() -> readRange(query, context))),
                 context::isCancelled);
     }
 
@@ -150,7 +152,8 @@ public final class KvService {
         return write(put, put.command().request().getPrevKv(), context);
     }
 
-    private StreamedResponse deleteRange(Validated<Command.DeleteRange> delete, RequestContext context) {
+    private StreamedResponse deleteRange(
+            Validated<Command.DeleteRange> delete, RequestContext context) {
         return write(delete, delete.command().request().getPrevKv(), context);
     }
 
@@ -178,12 +181,17 @@ public final class KvService {
     private CompactionResponse compact(CompactionRequest request, RequestContext context) {
         Result result = context.propose(new Command.Compact(request), context.authorizedCaller());
         if (request.getPhysical()) kv.reader().whenCompacted(request.getRevision()).join();
-        return CompactionResponse.newBuilder().setHeader(responses.header(result.revision())).build();
+        return CompactionResponse.newBuilder()
+                .setHeader(responses.header(result.revision()))
+                .build();
     }
 
-    private StreamedResponse write(Validated<?> command, boolean returnsKeys, RequestContext context) {
+    private StreamedResponse write(
+            Validated<?> command, boolean returnsKeys, RequestContext context) {
         return streamer.write(
-                returnsKeys, () -> (Result.OpResult) propose(command, context), context::isCancelled);
+                returnsKeys,
+                () -> (Result.OpResult) propose(command, context),
+                context::isCancelled);
     }
 
     private Result propose(Validated<?> command, RequestContext context) {

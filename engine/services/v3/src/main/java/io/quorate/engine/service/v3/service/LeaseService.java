@@ -1,6 +1,5 @@
 package io.quorate.engine.service.v3.service;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -24,6 +23,7 @@ import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.Responses;
 import io.quorate.engine.service.v3.response.ResponseStreamer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.KvReader;
@@ -179,7 +179,8 @@ public final class LeaseService {
                 keys -> {
                     if (isRevoked(fields.getID())) {
                         var notFound = fields.toBuilder().setTTL(TTL_NOT_FOUND).clearGrantedTTL();
- return StreamedResponse.of(fields.getHeader().getRevision(), notFound.build());
+                        return StreamedResponse.of(
+                                fields.getHeader().getRevision(), notFound.build());
                     }
                     return streamer.withRange(
                             fields,

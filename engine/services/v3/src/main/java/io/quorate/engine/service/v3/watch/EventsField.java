@@ -11,9 +11,11 @@ import io.quorate.engine.state.schema.FieldCopier;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.watch.EventCursor;
 import io.quorate.engine.state.watch.WatchEvent;
+
+import org.jspecify.annotations.Nullable;
+
 import java.nio.ByteBuffer;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code events} field of one {@code WatchResponse}, or of one fragment of it. Events are

@@ -1,7 +1,5 @@
 package io.quorate.engine.service.v3.watch;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
-import io.quorate.engine.service.v3.response.Encoding;
 import com.google.protobuf.UnknownFieldSet;
 
 import io.grpc.Metadata;
@@ -19,6 +17,8 @@ import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.AuditTargets;
 import io.quorate.engine.service.tracing.RequestTrace;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.service.v3.response.Encoding;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.rpc.OperationSpans;
 import io.quorate.engine.service.v3.rpc.RpcAudit;
 import io.quorate.engine.state.model.Caller;

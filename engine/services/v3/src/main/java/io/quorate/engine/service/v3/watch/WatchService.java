@@ -3,8 +3,6 @@ package io.quorate.engine.service.v3.watch;
 import static io.quorate.engine.node.settings.FeatureSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 
-import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.grpc.ServerCall;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.Histogram;
@@ -13,7 +11,9 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.pipeline.Access;
+import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.v3.convert.Responses;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 import io.quorate.engine.service.v3.rpc.Route;
 import io.quorate.engine.service.v3.rpc.Rpc;
 import io.quorate.engine.state.watch.Watches;
@@ -103,7 +103,8 @@ public final class WatchService {
 
     @SuppressWarnings("unchecked") // only the marshaller depends on the type of a response
     private WatchCall start(ServerCall<WatchRequest, ?> call, RequestContext context) {
-        return new WatchCall(this, watches, (ServerCall<WatchRequest, StreamedResponse>) call, context);
+        return new WatchCall(
+                this, watches, (ServerCall<WatchRequest, StreamedResponse>) call, context);
     }
 
     /**

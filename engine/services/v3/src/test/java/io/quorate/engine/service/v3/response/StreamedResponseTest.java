@@ -8,23 +8,16 @@ import static io.quorate.engine.service.v3.TestRequests.put;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import java.util.Arrays;
-import io.quorate.engine.state.model.EtcdException;
-import io.quorate.engine.state.model.EtcdError;
-import io.quorate.engine.state.model.RangeResult;
-import io.quorate.api.proto.TxnResponse;
-import io.quorate.api.proto.ResponseOp;
-import io.quorate.api.proto.ResponseHeader;
-import io.quorate.api.common.memory.MemoryPool;
-import io.grpc.Drainable;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import com.google.protobuf.ByteString;
 
+import io.grpc.Drainable;
 import io.grpc.Status;
+import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.DeleteRangeResponse;
 import io.quorate.api.proto.LeaseGrantRequest;
@@ -32,7 +25,10 @@ import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.ResponseOp;
 import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
@@ -41,13 +37,17 @@ import io.quorate.engine.state.StateReader;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
+import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.RangeQuery;
+import io.quorate.engine.state.model.RangeResult;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -60,12 +60,14 @@ class StreamedResponseTest {
     private final StateReader state = server.node.state();
     private final Responses responses = new Responses(server.node.cluster());
     private final ResponseStreamer streamer =
-            new ResponseStreamer(server.node.kv(), responses, server.node.api().memory().responses());
+            new ResponseStreamer(
+                    server.node.kv(), responses, server.node.api().memory().responses());
 
     /** Leaves 32 KiB for sorting, and room for one record of this test. */
     private final MemoryPool smallShare = new MemoryPool("responses", 64 << 10);
 
-    private final ResponseStreamer smallStreamer = new ResponseStreamer(server.node.kv(), responses, smallShare);
+    private final ResponseStreamer smallStreamer =
+            new ResponseStreamer(server.node.kv(), responses, smallShare);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 
     @BeforeEach
@@ -265,12 +267,14 @@ class StreamedResponseTest {
         return source.read(
                 () ->
                         new Result.RangeOpResult(
-                                state.kv().range(query, ResponseStreamer.INLINE_BYTES, () -> false)),
+                                state.kv()
+                                        .range(query, ResponseStreamer.INLINE_BYTES, () -> false)),
                 () -> false);
     }
 
     private Result.Txn propose(TxnRequest.Builder txn) {
-        return (Result.Txn) server.node.kv().propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
+        return (Result.Txn)
+                server.node.kv().propose(new Command.Txn(txn.build()), Caller.ANONYMOUS).join();
     }
 
     private static RangeResponse toMessage(RangeResult result, ResponseHeader header) {

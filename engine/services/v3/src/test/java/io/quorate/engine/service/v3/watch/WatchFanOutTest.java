@@ -2,7 +2,6 @@ package io.quorate.engine.service.v3.watch;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.quorate.engine.service.v3.response.StreamedResponse;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Metadata;
@@ -17,6 +16,7 @@ import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.service.v3.TestServer;
+import io.quorate.engine.service.v3.response.StreamedResponse;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
