@@ -13,7 +13,6 @@ import io.quorate.engine.service.pipeline.AuditEvent;
 import io.quorate.engine.service.pipeline.Credentials;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.AuditTargets;
-import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.service.Store;
 
 import java.io.InputStream;
@@ -100,8 +99,6 @@ public final class CallScope implements AutoCloseable {
         try {
             context.require(Access.USER);
             return Status.OK;
-        } catch (EtcdException e) {
-            return Status.fromCodeValue(e.error().grpcCode()).withDescription(e.getMessage());
         } catch (RuntimeException e) {
             return Statuses.of(e);
         }

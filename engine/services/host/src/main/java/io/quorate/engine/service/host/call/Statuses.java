@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.PluginFailureException;
 import io.quorate.engine.state.model.EtcdError;
+import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.service.StoreException;
 
 import java.util.Objects;
@@ -39,6 +40,10 @@ public final class Statuses {
         return switch (failure) {
             case StoreException e ->
                     Status.Code.valueOf(e.code().name()).toStatus().withDescription(e.getMessage());
+            case EtcdException e ->
+                    normalize(
+                            Status.fromCodeValue(e.error().grpcCode())
+                                    .withDescription(e.getMessage()));
             case StatusRuntimeException e -> normalize(e.getStatus());
             case PluginFailureException e ->
                     (switch (e.reason()) {
