@@ -358,11 +358,11 @@ class KvServiceTest {
     @SuppressWarnings("unchecked") // the types of the Range method
     private Status rangeInProcess(RangeRequest request) {
         var range =
-                (ServerMethodDefinition<RangeRequest, RangeResponse>)
+                (ServerMethodDefinition<RangeRequest, Object>)
                         server.services
                                 .getFirst()
                                 .getMethod(KVGrpc.getRangeMethod().getFullMethodName());
-        var call = new RecordingCall();
+        var call = new RecordingCall(range.getMethodDescriptor());
         ServerCall.Listener<RangeRequest> listener =
                 range.getServerCallHandler().startCall(call, new Metadata());
         listener.onMessage(request);
@@ -371,8 +371,13 @@ class KvServiceTest {
     }
 
     /** Records the final status and never reports cancellation itself. */
-    private static final class RecordingCall extends ServerCall<RangeRequest, RangeResponse> {
+    private static final class RecordingCall extends ServerCall<RangeRequest, Object> {
+        private final MethodDescriptor<RangeRequest, Object> method;
         private Status status;
+
+        RecordingCall(MethodDescriptor<RangeRequest, Object> method) {
+            this.method = method;
+        }
 
         @Override
         public void close(Status status, Metadata trailers) {
@@ -386,7 +391,7 @@ class KvServiceTest {
         public void sendHeaders(Metadata headers) {}
 
         @Override
-        public void sendMessage(RangeResponse message) {}
+        public void sendMessage(Object message) {}
 
         @Override
         public boolean isCancelled() {
@@ -394,8 +399,8 @@ class KvServiceTest {
         }
 
         @Override
-        public MethodDescriptor<RangeRequest, RangeResponse> getMethodDescriptor() {
-            return KVGrpc.getRangeMethod();
+        public MethodDescriptor<RangeRequest, Object> getMethodDescriptor() {
+            return method;
         }
     }
 
