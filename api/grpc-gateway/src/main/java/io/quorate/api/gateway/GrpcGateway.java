@@ -139,6 +139,19 @@ public final class GrpcGateway implements HttpHandler {
     }
 
     /**
+     * Returns the auth token that the gateway forwards for a request, possibly with the prefix
+     * {@code Bearer}; an empty string if there is none.
+     */
+    public static String token(HttpRequest request) {
+        HttpRequest rpcRequest =
+                WebSocketHandshake.isUpgradeRequest(request)
+                        ? WebSocketHandshake.toRpcRequest(request)
+                        : request;
+        String token = rpcRequest.header("grpc-metadata-token");
+        return token.isEmpty() ? rpcRequest.header("authorization") : token;
+    }
+
+    /**
      * Upgrades the connection to a WebSocket.
      *
      * @param gatewayMethod null for an unknown path, which is reported over the WebSocket

@@ -1,5 +1,6 @@
 package io.quorate.api.http;
 
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.grpc.Attributes;
 
 import java.security.cert.Certificate;
@@ -20,6 +21,10 @@ public final class ConnectionAttributes {
     /** Whether the connection uses TLS; absent if unknown. */
     public static final Attributes.Key<Boolean> ENCRYPTED =
             Attributes.Key.create("io.quorate.api.http.encrypted");
+
+    /** The connection's memory account; absent if its listener keeps none. */
+    public static final Attributes.Key<ConnectionMemory> MEMORY =
+            Attributes.Key.create("io.quorate.api.http.memory");
 
     private ConnectionAttributes() {}
 }

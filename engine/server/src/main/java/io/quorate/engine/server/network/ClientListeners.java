@@ -84,8 +84,10 @@ public final class ClientListeners implements AutoCloseable {
             ExtensionListeners extensionListeners,
             MetricRegistry metrics,
             ServerLifecycle lifecycle,
-            MemoryBudget budget) {
-        this.memory = new ServerMemory(budget, new EtcdRequestClassifier());
+            MemoryBudget budget,
+            TokenAuthenticator authenticator) {
+        this.memory =
+                new ServerMemory(budget, new EtcdRequestClassifier(), authenticator, System::nanoTime);
         metrics.gauge(
                 "quorate_memory_borrowed_bytes",
                 "The part of the state share that connections have borrowed.",

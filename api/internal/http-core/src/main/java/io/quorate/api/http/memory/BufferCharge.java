@@ -13,11 +13,17 @@ public final class BufferCharge implements AutoCloseable {
 
     private static final int MAX_NORMAL_BYTES = 32 << 10;
 
-    private final ServerMemory memory;
+    private final ConnectionMemory memory;
     private long chargedBytes;
     private boolean closed;
 
+    /** Creates an empty charge that never counts against the {@link UnauthenticatedAllowance}. */
     public BufferCharge(ServerMemory memory) {
+        this(new ConnectionMemory(memory));
+    }
+
+    /** Creates an empty charge to the account of a connection. */
+    public BufferCharge(ConnectionMemory memory) {
         this.memory = memory;
     }
 
@@ -46,8 +52,8 @@ public final class BufferCharge implements AutoCloseable {
     public synchronized void forceResize(long bytes) {
         long growth = (closed || bytes <= FREE_BYTES ? 0 : bytes) - chargedBytes;
         chargedBytes += growth;
-        if (growth > 0) memory.connections().forceAcquire(growth);
-        if (growth < 0) memory.connections().release(-growth);
+        if (growth > 0) memory.forceCharge(growth);
+        if (growth < 0) memory.release(-growth);
     }
 
     /** Releases the charge. Later calls charge nothing. */

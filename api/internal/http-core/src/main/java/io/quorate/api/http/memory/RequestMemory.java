@@ -1,6 +1,7 @@
 package io.quorate.api.http.memory;
 
-import io.quorate.api.common.memory.MemoryPool;
+import java.util.concurrent.Future;
+import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.memory.ServerMemory.Priority;
 
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ import java.util.concurrent.TimeoutException;
  * the requests pool, which waiting connections share fairly. A request never waits for that pool
  * while it holds a part of it.
  *
- * <p>Thread-safe. This monitor is last in the lock order.
+ * <p>Thread-safe. Only the monitors of this package are taken under this one.
  */
 public final class RequestMemory {
     /** The size up to which a body is covered by the fixed cost. */
@@ -44,10 +45,8 @@ public final class RequestMemory {
     private final long fixedBytes;
     private final boolean longLived;
     private final boolean essential;
-
-    /** Also the connection's key for fair queuing. */
-    private final ConnectionRequests connection;
-
+    private final boolean login;
+    private final ConnectionMemory connection;
     private final BufferCharge inputCharge;
     private final BufferCharge outputCharge;
     private long inputBytes;
@@ -55,27 +54,30 @@ public final class RequestMemory {
     /** Completes when the reservation is granted; null if there is no reservation. */
     private @Nullable CompletableFuture<Void> reservation;
 
-    private MemoryPool reservationPool;
+    /** Whether the reservation is held in the connections pool instead of the requests pool. */
+    private boolean inConnectionsPool;
+
     private long reservationBytes;
     private int references = 2;
     private boolean cancelled;
     private boolean retained;
+    private boolean loggingIn;
 
     private RequestMemory(
-            ServerMemory memory,
+            ConnectionMemory connection,
+            String target,
             long fixedBytes,
             boolean longLived,
-            boolean essential,
-            ConnectionRequests connection) {
-        this.memory = memory;
+            boolean essential) {
+        this.memory = connection.server();
         this.fixedBytes = fixedBytes;
         this.longLived = longLived;
         this.essential = essential;
+        this.login = !connection.isAuthenticated() && memory.authenticator().isLogin(target);
         this.connection = connection;
-        connection.add(essential);
-        this.inputCharge = new BufferCharge(memory);
-        this.outputCharge = new BufferCharge(memory);
-        this.reservationPool = memory.requests();
+        connection.addRequest(essential);
+        this.inputCharge = new BufferCharge(connection);
+        this.outputCharge = new BufferCharge(connection);
     }
 
     /**
@@ -83,22 +85,64 @@ public final class RequestMemory {
      * the connection and one for the handler; see {@link #release}.
      *
      * @param target the path and query
-     * @param connection one instance per connection
      * @return null if the request must be rejected
      */
     public static @Nullable RequestMemory tryAdmit(
-            ServerMemory memory, String target, long fixedBytes, ConnectionRequests connection) {
+            ConnectionMemory connection, String target, long fixedBytes) {
+        ServerMemory memory = connection.server();
         boolean longLived = memory.classifier().isLongLived(target);
-        if (memory.tryCharge(fixedBytes, longLived ? Priority.LONG_LIVED : Priority.NORMAL)) {
-            return new RequestMemory(memory, fixedBytes, longLived, false, connection);
+        if (connection.tryCharge(fixedBytes, longLived ? Priority.LONG_LIVED : Priority.NORMAL)) {
+            return new RequestMemory(connection, target, fixedBytes, longLived, false);
         }
         if (connection.essentialCount() < MAX_ESSENTIAL_REQUESTS
                 && memory.classifier().isEssential(target)
-                && memory.tryCharge(fixedBytes, Priority.ESSENTIAL)) {
-            return new RequestMemory(memory, fixedBytes, longLived, true, connection);
+                && connection.tryCharge(fixedBytes, Priority.ESSENTIAL)) {
+            return new RequestMemory(connection, target, fixedBytes, longLived, true);
         }
         memory.connections().recordRejection();
         return null;
+    }
+
+    /**
+     * Authenticates the connection, if it is not yet, by the head of this request, so that the body
+     * does not wait among those of unauthenticated clients. Never blocks: credentials are verified
+     * on another thread, and the request proceeds meanwhile.
+     */
+    public void authenticate(HttpRequest head) {
+        ServerMemory.Authenticator authenticator = memory.authenticator();
+        if (!authenticator.isEnabled()) {
+            // The body of a watch need never end.
+            if (longLived) connection.markAuthenticated();
+        } else if (!login && connection.tryBeginVerification()) {
+            Thread.startVirtualThread(
+                    keepDuring(() -> {
+                        try {
+                            if (authenticator.verify(head)) connection.markAuthenticated();
+                        } finally {
+                            connection.endVerification();
+                        }
+                    }));
+        }
+    }
+
+    /** Records that the request, or one message of a request stream, has arrived in full. */
+    public void markComplete() {
+        if (connection.isAuthenticated()) return;
+        if (!memory.authenticator().isEnabled()) {
+            connection.markAuthenticated();
+        } else if (login) {
+            setLoggingIn(true);
+        }
+    }
+
+    private synchronized void setLoggingIn(boolean active) {
+        if (loggingIn == active || (active && cancelled)) return;
+        loggingIn = active;
+        if (active) {
+            connection.beginServerWork();
+        } else {
+            connection.endServerWork();
+        }
     }
 
     /** Estimates the heap, in bytes, that parsed headers occupy. */
@@ -134,7 +178,7 @@ public final class RequestMemory {
         if (cancelled) return false;
         if (reservation != null) return reservedBytes() > 0;
         CompletableFuture<Void> request = enqueue(bytes);
-        if (request.isDone()) return true;
+        if (request.isDone()) return reservedBytes() > 0;
         var unused = request.thenRunAsync(onGranted, executor);
         return false;
     }
@@ -181,12 +225,13 @@ public final class RequestMemory {
      * @return false if the request must be rejected
      */
     public synchronized boolean retain() {
+        markComplete();
         retained = longLived;
         long bytes = reservedBytes();
-        if (!longLived || bytes == 0 || reservationPool == memory.connections()) return true;
-        if (!memory.tryCharge(bytes, Priority.LONG_LIVED)) return reject();
+        if (!longLived || bytes == 0 || inConnectionsPool) return true;
+        if (!connection.tryCharge(bytes, Priority.LONG_LIVED)) return reject();
         dropReservation();
-        hold(memory.connections(), bytes);
+        hold(true, bytes);
         return true;
     }
 
@@ -197,7 +242,7 @@ public final class RequestMemory {
 
     /** Returns the size of the reservation, or 0 if it has not been granted. */
     public synchronized long reservedBytes() {
-        return reservation != null && reservation.isDone() ? reservationBytes : 0;
+        return reservation != null && reservation.state() == Future.State.SUCCESS ? reservationBytes : 0;
     }
 
     /** Returns whether a reservation has been requested but not granted. */
@@ -205,9 +250,13 @@ public final class RequestMemory {
         return reservation != null && !reservation.isDone();
     }
 
-    /** Withdraws a waiting reservation, and refuses later ones. A granted one is kept. */
+    /**
+     * Records that the request has been answered or abandoned. Withdraws a waiting reservation, and
+     * refuses later ones. A granted one is kept.
+     */
     public synchronized void cancel() {
         cancelled = true;
+        setLoggingIn(false);
         if (isWaiting()) dropReservation();
     }
 
@@ -231,37 +280,35 @@ public final class RequestMemory {
     /** Drops a reference. The last call releases all memory. */
     public synchronized void release() {
         if (--references != 0) return;
-        cancelled = true;
+        cancel();
         dropReservation();
         inputCharge.close();
         outputCharge.close();
-        memory.connections().release(fixedBytes);
-        connection.remove(essential);
+        connection.release(fixedBytes);
+        connection.removeRequest(essential);
     }
 
     /** Resizes the reservation without waiting. If that fails, the reservation is released. */
     private boolean tryResizeReservation(long requestedBytes) {
-        MemoryPool requests = memory.requests();
-        long bytes = Math.min(requestedBytes, requests.capacityBytes());
+        long bytes = Math.min(requestedBytes, memory.requests().capacityBytes());
         long reserved = reservedBytes();
         if (requestedBytes <= FREE_BYTES) {
             dropReservation();
         } else if (bytes <= reserved) {
-            reservationPool.release(reserved - bytes);
+            releaseReserved(reserved - bytes);
             reservationBytes = bytes;
         } else if (reserved > 0
-                && reservationPool == requests
-                && requests.tryAcquireWithin(bytes - reserved, requests.capacityBytes())) {
+                && !inConnectionsPool && connection.tryReserve(bytes - reserved, true)) {
             // Overtakes the waiting requests, which need this one to finish.
             reservationBytes = bytes;
         } else {
             dropReservation();
             if (cancelled) return false;
-            if (requests.tryAcquire(bytes)) {
-                hold(requests, bytes);
+            if (connection.tryReserve(bytes, false)) {
+                hold(false, bytes);
             } else if (bytes <= MAX_OPPORTUNISTIC_BYTES
-                    && memory.tryCharge(bytes, Priority.OPPORTUNISTIC)) {
-                hold(memory.connections(), bytes);
+                    && connection.tryCharge(bytes, Priority.OPPORTUNISTIC)) {
+                hold(true, bytes);
             } else {
                 return false;
             }
@@ -270,24 +317,32 @@ public final class RequestMemory {
         return true;
     }
 
-    private void hold(MemoryPool pool, long bytes) {
+    private void hold(boolean connectionsPool, long bytes) {
         reservation = GRANTED;
-        reservationPool = pool;
+        inConnectionsPool = connectionsPool;
         reservationBytes = bytes;
     }
 
     private CompletableFuture<Void> enqueue(long bytes) {
-        reservationPool = memory.requests();
-        reservationBytes = Math.min(bytes, reservationPool.capacityBytes());
-        reservation = reservationPool.acquireFor(connection, reservationBytes);
+        inConnectionsPool = false;
+        reservationBytes = Math.min(bytes, memory.requests().capacityBytes());
+        reservation = connection.reserve(reservationBytes);
         return reservation;
     }
 
     private void dropReservation() {
         if (reservation != null && !reservation.cancel(false)) {
-            reservationPool.release(reservationBytes);
+            releaseReserved(reservationBytes);
         }
         reservation = null;
+    }
+
+    private void releaseReserved(long bytes) {
+        if (inConnectionsPool) {
+            connection.release(bytes);
+        } else {
+            connection.releaseReservation(bytes);
+        }
     }
 
     private synchronized void updateInputCharge() {

@@ -1,5 +1,7 @@
 package io.quorate.api.http.memory;
 
+import java.util.function.LongSupplier;
+import io.quorate.api.http.HttpRequest;
 import io.grpc.MethodDescriptor;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
@@ -14,7 +16,8 @@ import java.util.function.BooleanSupplier;
  * <p>Connections, streams, unread input and unsent output are charged to the {@linkplain
  * MemoryBudget#connections() connections pool}. Each charge has a {@link Priority}, so that idle
  * connections cannot lock out requests, and large transfers cannot lock out health checks. Request
- * bodies are reserved in the requests pool; see {@link RequestMemory}.
+ * bodies are reserved in the requests pool; see {@link RequestMemory}. Clients that have not
+ * authenticated get only a part of both; see {@link UnauthenticatedAllowance}.
  */
 public final class ServerMemory {
     /** The message of an overload error. Clients of etcd match on this text. */
@@ -73,24 +76,70 @@ public final class ServerMemory {
         }
     }
 
+    /**
+     * Tells the listeners which clients are authenticated. This affects only who loses memory
+     * first, and grants no access. A verified client certificate always counts. Implementations
+     * must be thread-safe.
+     */
+    public interface Authenticator {
+        /** Requires no credentials. */
+        Authenticator NONE = new Authenticator() {};
+
+        /**
+         * Returns whether clients need credentials at this moment. If not, a client counts as
+         * authenticated once it has sent a complete request. Must not block.
+         */
+        default boolean isEnabled() {
+            return false;
+        }
+
+        /** Returns whether a request for a path and query exchanges a password for a token. */
+        default boolean isLogin(String target) {
+            return false;
+        }
+
+        /** Returns whether the head of a request has valid credentials. May block. */
+        default boolean verify(HttpRequest head) {
+            return false;
+        }
+    }
+
     private final MemoryBudget budget;
     private final AtomicLong borrowedBytes = new AtomicLong();
     private final MemoryPool connections;
     private final MemoryPool requests;
     private final MemoryPool responses;
     private final RequestClassifier classifier;
+    private final Authenticator authenticator;
+    private final UnauthenticatedAllowance unauthenticated;
 
     /** Creates an instance that treats all requests alike. */
     public ServerMemory(MemoryBudget budget) {
         this(budget, new RequestClassifier() {});
     }
 
+    /** Creates an instance for a server that requires no credentials. */
     public ServerMemory(MemoryBudget budget, RequestClassifier classifier) {
+        this(budget, classifier, Authenticator.NONE, System::nanoTime);
+    }
+
+    /**
+     * Creates an instance.
+     *
+     * @param nanoTime a monotonic clock, which measures how long clients keep the server waiting
+     */
+    public ServerMemory(
+            MemoryBudget budget,
+            RequestClassifier classifier,
+            Authenticator authenticator,
+            LongSupplier nanoTime) {
         this.budget = budget;
         this.connections = budget.connections();
         this.requests = budget.requests();
         this.responses = budget.responses();
         this.classifier = classifier;
+        this.authenticator = authenticator;
+        this.unauthenticated = new UnauthenticatedAllowance(connections, requests, nanoTime);
     }
 
     /** Charges bytes to the connections pool if they fit. Never blocks. */
@@ -144,6 +193,14 @@ public final class ServerMemory {
 
     public RequestClassifier classifier() {
         return classifier;
+    }
+
+    Authenticator authenticator() {
+        return authenticator;
+    }
+
+    public UnauthenticatedAllowance unauthenticated() {
+        return unauthenticated;
     }
 
     /** Returns whether the connections pool is nearly full. */

@@ -29,12 +29,17 @@ public final class StallDetector {
      * @param transferredBytes the total that has been transferred; never decreases
      */
     public boolean check(long heldBytes, long transferredBytes, boolean contended) {
-        long requiredBytes = Math.max(MIN_PROGRESS_BYTES, heldBytes / HELD_BYTES_DIVISOR);
+        long requiredBytes = minProgressBytes(heldBytes);
         if (heldBytes == 0 || transferredBytes - bytesAtLastProgress >= requiredBytes) {
             bytesAtLastProgress = transferredBytes;
             checksWithoutProgress = 0;
             return false;
         }
         return ++checksWithoutProgress >= (contended ? MAX_CHECKS_WHEN_CONTENDED : MAX_CHECKS);
+    }
+
+    /** Returns the bytes that count as progress of a transfer that holds the given memory. */
+    static long minProgressBytes(long heldBytes) {
+        return Math.max(MIN_PROGRESS_BYTES, heldBytes / HELD_BYTES_DIVISOR);
     }
 }

@@ -20,7 +20,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * HttpListener} serves it. Thread-safe.
  */
 public final class ListenSocket implements AutoCloseable {
-    private static final int BACKLOG = 1024;
+    /** Linux's default for {@code net.core.somaxconn}, which is the backlog that etcd gets. */
+    private static final int BACKLOG = 4096;
 
     private final List<MemberUrl> urls;
     private final ServerSocketChannel channel;

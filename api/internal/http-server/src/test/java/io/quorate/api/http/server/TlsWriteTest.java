@@ -2,6 +2,7 @@ package io.quorate.api.http.server;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.ClientSocket;
 import io.quorate.api.tls.SelfSignedCertificates;
@@ -78,9 +79,9 @@ final class TlsWriteTest {
         channel.setOption(StandardSocketOptions.SO_SNDBUF, 64 << 10);
         SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(false);
-        ClientSocket socket = new ClientSocket(channel);
+        ClientSocket socket = new ClientSocket(channel, new ConnectionMemory(ServerMemory.UNLIMITED));
         try {
-            socket.startTls(engine, ServerMemory.UNLIMITED, false);
+            socket.startTls(engine, false);
             socket.get();
             for (int offset = 0, length = 1; offset < content.length; length *= 3) {
                 int count = Math.min(length, content.length - offset);

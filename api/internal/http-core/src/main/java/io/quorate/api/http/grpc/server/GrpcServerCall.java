@@ -470,6 +470,7 @@ final class GrpcServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      */
     private void deliverMessage() throws StatusException {
         reservationInUse = true;
+        memory.markComplete();
         ReqT request = takeRequest();
         if (method.getType().clientSendsOneMessage()) {
             if (!memory.retain()) throw GrpcServerConnection.OVERLOADED.asException();

@@ -25,7 +25,7 @@ import io.quorate.api.http.http2.frame.Http2FrameReader;
 import io.quorate.api.http.http2.frame.Http2FrameValidator;
 import io.quorate.api.http.http2.frame.Http2Frames;
 import io.quorate.api.http.memory.BufferCharge;
-import io.quorate.api.http.memory.ConnectionRequests;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.ServerMemory;
 
 import org.jspecify.annotations.Nullable;
@@ -85,6 +85,7 @@ public final class GrpcServerConnection {
     private final GrpcServerSettings settings;
     private final ByteSink sink;
     private final Attributes attributes;
+    private final ConnectionMemory memory;
     private final Http2Writer writer;
     private final Http2FrameReader frameReader;
     private final HpackDecoder hpackDecoder;
@@ -146,6 +147,7 @@ public final class GrpcServerConnection {
         this.settings = server.settings();
         this.sink = sink;
         this.attributes = attributes;
+        this.memory = ConnectionMemory.of(attributes, settings.memory());
         this.writer =
                 new Http2Writer(
                         sink,
@@ -172,8 +174,8 @@ public final class GrpcServerConnection {
                 new FloodGuard(
                         "control frames", settings.maxControlFrames(), floodIntervalNanos, ticker);
         this.streamOpener = new StreamOpener(this, httpHandler, resetGuard);
-        this.partialInputCharge = new BufferCharge(settings.memory());
-        this.headerTableCharge = new BufferCharge(settings.memory());
+        this.partialInputCharge = new BufferCharge(memory);
+        this.headerTableCharge = new BufferCharge(memory);
         this.lastReadNanos = ticker.nanoTime();
         this.keepAlive =
                 new KeepAliveManager(
@@ -261,9 +263,9 @@ public final class GrpcServerConnection {
         hpackDecoder.clearTable();
     }
 
-    /** Returns the requests that still hold memory, and so retain this connection. */
-    public ConnectionRequests requests() {
-        return streamOpener.requests();
+    /** Returns the account of this connection and its requests. */
+    public ConnectionMemory memory() {
+        return memory;
     }
 
     /** Returns whether the client has opened any stream. */

@@ -154,6 +154,7 @@ final class PlainHttpStream
     @Override
     public void onRequestEnd() {
         connection.writer().markRemoteClosed(outboundStream);
+        memory.markComplete();
         synchronized (this) {
             requestEnded = true;
         }
@@ -325,6 +326,8 @@ final class PlainHttpStream
 
     @Override
     public void send(ResponseHead head, byte[] body) {
+        // Now, because the client can keep the stream open by not reading the response.
+        memory.cancel();
         byte[] block =
                 encodeHead(head).add("content-length", Integer.toString(body.length)).build();
         if (body.length == 0 || request.method().equals("HEAD")) {

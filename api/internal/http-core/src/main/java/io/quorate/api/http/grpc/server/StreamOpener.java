@@ -1,5 +1,6 @@
 package io.quorate.api.http.grpc.server;
 
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
@@ -15,7 +16,6 @@ import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
-import io.quorate.api.http.memory.ConnectionRequests;
 import io.quorate.api.http.memory.RequestMemory;
 
 import org.jspecify.annotations.Nullable;
@@ -42,7 +42,6 @@ final class StreamOpener {
     private final Http2Writer writer;
     private final HttpHandler httpHandler;
     private final FloodGuard resetGuard;
-    private final ConnectionRequests requests = new ConnectionRequests();
     private boolean plainHttpSeen;
 
     StreamOpener(GrpcServerConnection connection, HttpHandler httpHandler, FloodGuard resetGuard) {
@@ -60,10 +59,6 @@ final class StreamOpener {
      */
     boolean hasSeenPlainHttp() {
         return plainHttpSeen;
-    }
-
-    ConnectionRequests requests() {
-        return requests;
     }
 
     /** Handles the complete header block that starts a new stream. */
@@ -103,12 +98,7 @@ final class StreamOpener {
     /** Handles a request that is not gRPC. */
     private void openHttpStream(int streamId, boolean endStream, ReceivedHeaders headers)
             throws Http2ConnectionException {
-        HttpRequest request =
-                new HttpRequest(
-                        headers.method(),
-                        headers.path(),
-                        headers.fieldsWithHost(),
-                        connection.attributes());
+        HttpRequest request = toRequest(headers);
         if (!httpHandler.canHandle(request)) {
             sendImmediateResponse(
                     streamId,
@@ -146,8 +136,16 @@ final class StreamOpener {
     private @Nullable RequestMemory tryAdmit(ReceivedHeaders headers, int streamBytes) {
         // The list size already includes 32 bytes for each field.
         long headerBytes = RequestMemory.headerBytes(headers.listBytes(), headers.size() / 2);
-        return RequestMemory.tryAdmit(
-                settings.memory(), headers.path(), streamBytes + headerBytes, requests);
+        ConnectionMemory account = connection.memory();
+        RequestMemory memory =
+                RequestMemory.tryAdmit(account, headers.path(), streamBytes + headerBytes);
+        if (memory != null && !account.isAuthenticated()) memory.authenticate(toRequest(headers));
+        return memory;
+    }
+
+    private HttpRequest toRequest(ReceivedHeaders headers) {
+        return new HttpRequest(
+                headers.method(), headers.path(), headers.fieldsWithHost(), connection.attributes());
     }
 
     private void refuseStream(int streamId) throws Http2ConnectionException {

@@ -33,9 +33,9 @@ final class AcceptedConnection {
     /** Whether the charge is borrowed from the state share. Guarded by this. */
     private boolean borrowed;
 
-    AcceptedConnection(ClientSocket socket, ServerMemory memory, int chargedBytes) {
+    AcceptedConnection(ClientSocket socket, int chargedBytes) {
         this.socket = socket;
-        this.memory = memory;
+        this.memory = socket.memory().server();
         this.chargedBytes = chargedBytes;
     }
 
@@ -66,6 +66,7 @@ final class AcceptedConnection {
 
     /** Releases the charge after the connection has ended. */
     synchronized void releaseCharge() {
+        socket.memory().close();
         socket.releaseMemory();
         if (borrowed) {
             memory.repay(chargedBytes);
@@ -113,6 +114,12 @@ final class AcceptedConnection {
         } else {
             connection.close(false);
         }
+    }
+
+    /** Like {@link #closeNow}, but takes no lock of the protocol on the calling thread. */
+    void evict() {
+        socket.abort();
+        if (delegate != null) Thread.startVirtualThread(this::closeNow);
     }
 
     /** Closes the connection and cancels its requests. */

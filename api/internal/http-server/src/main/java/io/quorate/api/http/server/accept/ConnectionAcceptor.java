@@ -3,6 +3,9 @@ package io.quorate.api.http.server.accept;
 import static java.lang.System.Logger.Level.TRACE;
 import static java.lang.System.Logger.Level.WARNING;
 
+import java.util.concurrent.TimeUnit;
+import io.quorate.api.http.memory.UnauthenticatedAllowance;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.helidon.common.socket.HelidonSocket;
 import io.helidon.common.socket.SocketOptions;
 import io.helidon.webserver.CloseConnectionException;
@@ -35,6 +38,9 @@ import java.util.function.Function;
  * state needs it. When both are full, a new connection takes one of a few reserve slots, so that
  * health checks and operators still get in. It keeps the slot until memory is available, or until a
  * newer connection needs it.
+ *
+ * <p>A connection starts in the {@link UnauthenticatedAllowance}. When that is full, or the
+ * listener has no file descriptors left, the oldest unauthenticated connection makes room.
  */
 public final class ConnectionAcceptor implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.api.http.server");
@@ -50,6 +56,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
 
     private static final Duration LOW_MEMORY_IDLE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration ACCEPT_RETRY_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration ADMISSION_RETRY_INTERVAL = Duration.ofMillis(10);
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     private final ServerSocketChannel serverSocket;
@@ -104,11 +111,9 @@ public final class ConnectionAcceptor implements AutoCloseable {
     private void acceptAll() {
         try {
             while (serverSocket.isOpen()) {
-                descriptors.acquire();
                 try {
                     admit(accept());
                 } catch (IOException e) {
-                    descriptors.release();
                     if (!serverSocket.isOpen()) return;
                     // Usually too many open files; back off until some are closed.
                     LOG.log(WARNING, "failed to accept a connection", e);
@@ -124,25 +129,37 @@ public final class ConnectionAcceptor implements AutoCloseable {
         SocketOptions options = config.connectionOptions();
         SocketChannel channel = serverSocket.accept();
         options.configureSocket(channel);
-        return new ClientSocket(channel);
+        return new ClientSocket(channel, new ConnectionMemory(memory));
     }
 
     private void admit(ClientSocket socket) throws InterruptedException {
-        AcceptedConnection connection = new AcceptedConnection(socket, memory, connectionBytes);
-        boolean inReserve = !connection.tryCharge();
+        AcceptedConnection connection = new AcceptedConnection(socket, connectionBytes);
+        boolean inReserve;
+        try {
+            awaitRoom();
+            inReserve = !connection.tryCharge();
+            if (inReserve) vacateReserveSlot();
+        } catch (InterruptedException e) {
+            socket.abort();
+            throw e;
+        }
         if (inReserve) {
-            try {
-                vacateReserveSlot();
-            } catch (InterruptedException e) {
-                socket.abort();
-                throw e;
-            }
             connection.forceCharge();
             reserve.add(connection);
         }
+        socket.memory().markUnauthenticated(connectionBytes, this, connection::evict);
         Thread thread = Thread.ofVirtual().unstarted(() -> serve(connection, inReserve));
         connections.put(connection, thread);
         thread.start();
+    }
+
+    /** Waits for room in the allowance, and takes a descriptor. Others wait in the accept queue. */
+    private void awaitRoom() throws InterruptedException {
+        UnauthenticatedAllowance allowance = memory.unauthenticated();
+        while (!allowance.tryMakeRoom()) Thread.sleep(ADMISSION_RETRY_INTERVAL);
+        do {
+            if (descriptors.availablePermits() == 0) allowance.evictOldestOf(this);
+        } while (!descriptors.tryAcquire(ADMISSION_RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS));
     }
 
     private void vacateReserveSlot() throws InterruptedException {
@@ -150,7 +167,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
             AcceptedConnection oldest = reserve.peek();
             if (oldest == null) return;
             if (oldest.age().compareTo(MIN_RESERVE_TIME) < 0) {
-                Thread.sleep(MIN_RESERVE_TIME.dividedBy(50));
+                Thread.sleep(ADMISSION_RETRY_INTERVAL);
             } else if (reserve.remove(oldest)) {
                 oldest.socket().abort();
                 memory.connections().recordRejection();
@@ -171,7 +188,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
 
     private void serve(AcceptedConnection connection, boolean inReserve) {
         try {
-            protocols.startTls(connection.socket(), memory, inReserve);
+            protocols.startTls(connection.socket(), inReserve);
             connection.serve(protocols, contexts);
         } catch (CloseConnectionException | UncheckedIOException | InterruptedException e) {
             LOG.log(TRACE, "connection closed", e);
@@ -195,6 +212,7 @@ public final class ConnectionAcceptor implements AutoCloseable {
                 Thread.sleep(StallDetector.CHECK_INTERVAL);
                 // Connections in the reserve are already charged.
                 if (memory.hasRoom(0, ServerMemory.Priority.LONG_LIVED)) reserve.clear();
+                memory.unauthenticated().evictStalled();
                 closeIdleAndStalledConnections();
             }
         } catch (InterruptedException e) {

@@ -5,7 +5,6 @@ import io.helidon.common.buffers.DataReader;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.helidon.webserver.spi.ServerConnectionSelector.Support;
-import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.ClientSocket;
 
 import java.net.InetSocketAddress;
@@ -69,7 +68,7 @@ public final class ProtocolSelector {
      * @throws java.io.UncheckedIOException if the certificate is unusable; the cause has been
      *     logged
      */
-    void startTls(ClientSocket socket, ServerMemory memory, boolean essential) {
+    void startTls(ClientSocket socket, boolean essential) {
         if (tls.isEmpty() || acceptsPlaintext && socket.peek() != TLS_HANDSHAKE_RECORD) return;
         SSLEngine engine =
                 socket.remotePeer().address() instanceof InetSocketAddress client
@@ -79,7 +78,7 @@ public final class ProtocolSelector {
                         : tls.get().createSSLEngine(address, -1);
         engine.setHandshakeApplicationProtocolSelector((ignored, offeredProtocols) ->
                 offeredProtocols.stream().filter(alpnProtocols::contains).findFirst().orElse(null));
-        socket.startTls(engine, memory, essential);
+        socket.startTls(engine, essential);
     }
 
     String address() {

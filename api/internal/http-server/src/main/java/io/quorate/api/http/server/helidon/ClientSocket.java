@@ -4,7 +4,7 @@ import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.HelidonSocket;
 import io.helidon.common.socket.PeerInfo;
 import io.quorate.api.common.FairYield;
-import io.quorate.api.http.memory.ServerMemory;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.StallDetector;
 
 import org.jspecify.annotations.Nullable;
@@ -55,6 +55,7 @@ public final class ClientSocket implements HelidonSocket {
 
     private final long id = NEXT_ID.incrementAndGet();
     private final SocketChannel channel;
+    private final ConnectionMemory memory;
     private final SocketAddress remoteAddress;
     private final SocketAddress localAddress;
 
@@ -80,7 +81,8 @@ public final class ClientSocket implements HelidonSocket {
     private final StallDetector writeStall = new StallDetector();
 
     /** Wraps a connected channel in blocking mode, and takes ownership of it. */
-    public ClientSocket(SocketChannel channel) throws IOException {
+    public ClientSocket(SocketChannel channel, ConnectionMemory memory) throws IOException {
+        this.memory = memory;
         this.channel = channel;
         this.remoteAddress = channel.getRemoteAddress();
         this.localAddress = channel.getLocalAddress();
@@ -88,13 +90,18 @@ public final class ClientSocket implements HelidonSocket {
         this.out = Channels.newOutputStream(channel);
     }
 
+    /** Returns the account to which the connection's buffers and requests are charged. */
+    public ConnectionMemory memory() {
+        return memory;
+    }
+
     /**
      * Enables TLS. The handshake runs within the next read.
      *
      * @param essential whether the buffers may use the server's reserve
      */
-    public void startTls(SSLEngine engine, ServerMemory memory, boolean essential) {
-        tls = new SslEngineDriver(this, engine, memory, essential);
+    public void startTls(SSLEngine engine, boolean essential) {
+        tls = new SslEngineDriver(this, engine, essential);
     }
 
     /**
@@ -142,6 +149,7 @@ public final class ClientSocket implements HelidonSocket {
         byte[] bytes = Arrays.copyOf(idleBuffer, count + more);
         if (in.readNBytes(bytes, count, more) < more) return null;
         bytesRead.addAndGet(bytes.length);
+        memory.recordReceived(bytes.length);
         return bytes;
     }
 

@@ -10,8 +10,8 @@ import java.security.cert.Certificate;
 import java.util.List;
 
 /**
- * Builds the gRPC transport attributes of a connection: addresses, TLS status and client
- * certificates.
+ * Builds the gRPC transport attributes of a connection: addresses, TLS status, client certificates
+ * and memory account.
  */
 public final class PeerAttributes {
     private PeerAttributes() {}
@@ -27,6 +27,9 @@ public final class PeerAttributes {
         peer.tlsCertificates()
                 .map(List::<Certificate>of)
                 .ifPresent(chain -> attributes.set(ConnectionAttributes.CERTIFICATES, chain));
+        if (context.serverSocket() instanceof ClientSocket socket) {
+            attributes.set(ConnectionAttributes.MEMORY, socket.memory());
+        }
         return attributes.build();
     }
 }

@@ -76,11 +76,11 @@ final class SslEngineDriver {
     private long handshakeBytesRead;
     private long certificateBytes = -1;
 
-    SslEngineDriver(ClientSocket socket, SSLEngine engine, ServerMemory memory, boolean essential) {
+    SslEngineDriver(ClientSocket socket, SSLEngine engine, boolean essential) {
         this.socket = socket;
         this.engine = engine;
-        this.memory = memory;
-        this.charge = new BufferCharge(memory);
+        this.memory = socket.memory().server();
+        this.charge = new BufferCharge(socket.memory());
         this.essential = essential;
     }
 
@@ -134,7 +134,7 @@ final class SslEngineDriver {
         HandshakeStatus status = initialStatus;
         while (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_WRAP) {
             for (var task = engine.getDelegatedTask(); task != null; ) {
-                task.run();
+                runHandshakeStep(task);
                 task = engine.getDelegatedTask();
             }
             // Also throws the exception of a task that failed.
@@ -142,7 +142,20 @@ final class SslEngineDriver {
             if (result.getStatus() == Status.CLOSED) throw new SSLException("closed");
             status = result.getHandshakeStatus();
         }
-        if (status == HandshakeStatus.FINISHED) established = true;
+        if (status == HandshakeStatus.FINISHED && !established) {
+            established = true;
+            // The engine requests a client certificate only if it verifies it.
+            if (peerChain() != null) socket.memory().markAuthenticated();
+        }
+    }
+
+    private void runHandshakeStep(Runnable task) {
+        socket.memory().beginServerWork();
+        try {
+            task.run();
+        } finally {
+            socket.memory().endServerWork();
+        }
     }
 
     /** Lets handshakes queue up when memory is short. The engine's timeout bounds the wait. */

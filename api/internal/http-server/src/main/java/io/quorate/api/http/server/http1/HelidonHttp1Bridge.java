@@ -161,6 +161,7 @@ final class HelidonHttp1Bridge extends SingleRequestContext {
         bodyReader.consume(count);
         boolean chunked = head.bodyBytes() == RequestHead.CHUNKED;
         bodyEnded = count == 0;
+        if (bodyEnded) memory.markComplete();
         if (!chunked) {
             return bodyEnded ? readChunk() : data;
         }

@@ -1,5 +1,6 @@
 package io.quorate.api.http.server.http1;
 
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.helidon.http.DateTime;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpResponseWriter;
@@ -87,11 +88,11 @@ final class Http1ResponseWriter implements HttpResponseWriter {
             SocketSink sink,
             RequestHead requestHead,
             boolean closeConnection,
-            ServerMemory serverMemory,
+            ConnectionMemory memory,
             RequestMemory requestMemory) {
-        this.serverMemory = serverMemory;
+        this.serverMemory = memory.server();
         this.requestMemory = requestMemory;
-        this.charge = new BufferCharge(serverMemory);
+        this.charge = new BufferCharge(memory);
         this.sink = sink;
         this.requestHead = requestHead;
         this.closeConnection = closeConnection;

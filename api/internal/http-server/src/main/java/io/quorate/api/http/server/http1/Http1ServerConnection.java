@@ -13,7 +13,7 @@ import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
 import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.memory.BufferCharge;
-import io.quorate.api.http.memory.ConnectionRequests;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.ClientSocket;
@@ -56,9 +56,8 @@ public final class Http1ServerConnection implements ServerConnection {
     private final Attributes attributes;
     private final SocketSink sink;
     private final SocketInputBuffer input;
-    private final ServerMemory memory;
+    private final ConnectionMemory memory;
     private final BufferCharge inputCharge;
-    private final ConnectionRequests requests = new ConnectionRequests();
 
     /** The response of {@link #handler} that is in progress; null if there is none. */
     private final AtomicReference<@Nullable Http1ResponseWriter> response = new AtomicReference<>();
@@ -83,14 +82,14 @@ public final class Http1ServerConnection implements ServerConnection {
             HttpHandler handler,
             ServerConnectionSelector helidonSelector,
             ReadHeaderTimeout headerTimeout,
-            ServerMemory memory) {
+            ServerMemory serverMemory) {
         this.context = context;
         this.handler = handler;
         this.helidonSelector = helidonSelector;
         this.headerTimeout = headerTimeout;
         this.attributes = PeerAttributes.of(context);
         this.sink = new SocketSink(context.serverSocket());
-        this.memory = memory;
+        this.memory = ConnectionMemory.of(attributes, serverMemory);
         this.inputCharge = new BufferCharge(memory);
         this.input =
                 new SocketInputBuffer(context.serverSocket(), context.dataReader(), inputCharge);
@@ -125,7 +124,7 @@ public final class Http1ServerConnection implements ServerConnection {
             Http1ResponseWriter currentResponse = response.get();
             if (currentResponse != null) currentResponse.cancel();
             sink.close();
-            requests.awaitReleased();
+            memory.awaitReleased();
         }
     }
 
@@ -166,6 +165,8 @@ public final class Http1ServerConnection implements ServerConnection {
             handled = true;
             trackResponse(writer, listener, requestMemory);
             readBody(listener, head, writer);
+            requestMemory.markComplete();
+            listener.onRequestEnd();
             return !(closeAfterResponse || stopping) || !writer.isEnded();
         } finally {
             bodyMemory = null;
@@ -186,9 +187,9 @@ public final class Http1ServerConnection implements ServerConnection {
                 RequestMemory.tryAdmit(
                         memory,
                         request.path() + '?' + request.query(),
-                        REQUEST_BYTES + 2 * RequestMemory.headerBytes(headBytes.length, lines),
-                        requests);
+                        REQUEST_BYTES + 2 * RequestMemory.headerBytes(headBytes.length, lines));
         if (requestMemory == null) throw new BadRequestException(429);
+        requestMemory.authenticate(request);
         return requestMemory;
     }
 
@@ -269,7 +270,6 @@ public final class Http1ServerConnection implements ServerConnection {
             listener.onBody(input.bytes(), input.position(), count);
             bodyReader.consume(count);
         }
-        listener.onRequestEnd();
     }
 
     /**
@@ -279,6 +279,7 @@ public final class Http1ServerConnection implements ServerConnection {
     private boolean delegateToHelidon(
             RequestHead head, byte[] headBytes, RequestMemory requestMemory, Limit limit)
             throws InterruptedException {
+        if (head.bodyBytes() == 0) requestMemory.markComplete();
         HelidonHttp1Bridge bridge =
                 new HelidonHttp1Bridge(
                         context, input, head, headBytes, requestMemory, new BufferCharge(memory));

@@ -62,7 +62,7 @@ final class HelidonHttp2Connection implements ServerConnection {
         } finally {
             sink.clearReaderThread();
             connection.disconnected();
-            connection.requests().awaitReleased();
+            connection.memory().awaitReleased();
         }
     }
 
