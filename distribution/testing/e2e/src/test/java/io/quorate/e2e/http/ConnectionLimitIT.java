@@ -28,15 +28,7 @@ final class ConnectionLimitIT {
 
     @Test
     void connectionOverTheLimitWaitsUntilAnotherCloses() throws Exception {
-        Path wrapper = members.newDirectory("wrapper").resolve("etcd");
-        Files.writeString(
-                wrapper,
-                "#!/bin/sh\nulimit -n %d\nexec '%s' \"$@\"\n"
-                        .formatted(FILE_LIMIT, Binaries.quorate()));
-        assertTrue(wrapper.toFile().setExecutable(true));
-        Member member = members.start("limited", wrapper);
-        assertTrue(member.log().contains("file descriptor limit is low"), member::diagnostics);
-
+        Member member = startWithFileLimit();
         List<RawHttpConnection> connections = new ArrayList<>();
         try {
             while (connections.size() < CONNECTION_LIMIT) {
@@ -46,6 +38,8 @@ final class ConnectionLimitIT {
             RawHttpConnection queuedConnection = new RawHttpConnection(member.clientPort());
             connections.add(queuedConnection);
             queuedConnection.send("GET", "/version", "", "");
+            // The listener holds the first connection over the limit, and accepts no other.
+            connections.add(new RawHttpConnection(member.clientPort()));
             for (int i = 0; i < 20; i++) put(connections.get(i));
             assertEquals(1, acceptQueueLength(member.clientPort()));
 
@@ -56,10 +50,49 @@ final class ConnectionLimitIT {
         }
     }
 
+    @Test
+    void connectionsWithoutAValidTokenAreEvictedAtTheLimit() throws Exception {
+        Member member = startWithFileLimit();
+        var client = new JsonClient(member);
+        client.post("/v3/auth/user/add", "{'name':'root','password':'pw'}");
+        client.post("/v3/auth/user/grant", "{'user':'root','role':'root'}");
+        client.post("/v3/auth/enable", "{}");
+        String valid = "Authorization: Bearer " + client.logIn("root", "pw").token() + "\r\n";
+
+        List<RawHttpConnection> connections = new ArrayList<>();
+        try (var established = new RawHttpConnection(member.clientPort())) {
+            assertEquals(200, put(established, valid));
+            while (connections.size() < CONNECTION_LIMIT + 10) {
+                connections.add(new RawHttpConnection(member.clientPort()));
+                assertEquals(401, put(connections.getLast(), "Authorization: forged.1\r\n"));
+            }
+            assertEquals(200, put(established, valid));
+        } finally {
+            for (RawHttpConnection connection : connections) connection.close();
+        }
+    }
+
+    private Member startWithFileLimit() throws IOException {
+        Path wrapper = members.newDirectory("wrapper").resolve("etcd");
+        Files.writeString(
+                wrapper,
+                "#!/bin/sh\nulimit -n %d\nexec '%s' \"$@\"\n"
+                        .formatted(FILE_LIMIT, Binaries.quorate()));
+        assertTrue(wrapper.toFile().setExecutable(true));
+        Member member = members.start("limited", wrapper, "--bcrypt-cost=4");
+        assertTrue(member.log().contains("file descriptor limit is low"), member::diagnostics);
+        return member;
+    }
+
     private static void put(RawHttpConnection connection) throws IOException {
-        connection.send("POST", "/v3/kv/put", "", "{\"key\":\"YQ==\"}");
-        assertEquals(200, connection.readHead().status());
+        assertEquals(200, put(connection, ""));
+    }
+
+    private static int put(RawHttpConnection connection, String headers) throws IOException {
+        connection.send("POST", "/v3/kv/put", headers, "{\"key\":\"YQ==\"}");
+        int status = connection.readHead().status();
         connection.readBody();
+        return status;
     }
 
     /** For a listening socket (state 0A), the kernel reports the accept queue as its rx_queue. */

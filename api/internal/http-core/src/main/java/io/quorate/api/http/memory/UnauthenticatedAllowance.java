@@ -30,10 +30,19 @@ import java.util.function.LongSupplier;
  */
 public final class UnauthenticatedAllowance {
     /**
-     * How long a client may take for its next step before it can be evicted. A listener accepts one
-     * allowance of stalled connections in this time, so a longer one overflows the accept queue.
+     * How long a client may take for its next step before it can be evicted. Clients are slow too
+     * when thousands of them reconnect at once.
      */
-    static final Duration CONNECTION_GRACE = Duration.ofMillis(250);
+    static final Duration CONNECTION_GRACE = Duration.ofSeconds(3);
+
+    /**
+     * Replaces {@link #CONNECTION_GRACE} during a flood. A listener accepts one allowance of stalled
+     * connections in this time, so a longer one overflows the accept queue.
+     */
+    static final Duration FLOOD_GRACE = Duration.ofMillis(250);
+
+    /** A flood begins when a connection is evicted to make room, and ends after this long without. */
+    static final Duration FLOOD_TIMEOUT = Duration.ofSeconds(30);
 
     /** How long an upload may take for the progress that {@link StallDetector} requires. */
     static final Duration UPLOAD_GRACE = Duration.ofMillis(1500);
@@ -60,11 +69,13 @@ public final class UnauthenticatedAllowance {
     private int entryCount;
     private long totalChargedBytes;
     private long totalClaimedBytes;
+    private long floodEndNanos;
 
     UnauthenticatedAllowance(MemoryPool connections, MemoryPool requests, LongSupplier nanoTime) {
         this.connections = connections;
         this.requests = requests;
         this.nanoTime = nanoTime;
+        this.floodEndNanos = nanoTime.getAsLong();
     }
 
     synchronized Entry admit(long fixedBytes, Object listener, Runnable evictor) {
@@ -91,9 +102,9 @@ public final class UnauthenticatedAllowance {
         synchronized (this) {
             oldest =
                     awaitingClient.stream()
-                            .takeWhile(entry -> entry.hasWaited(CONNECTION_GRACE))
                             .filter(entry -> entry.listener.equals(listener))
                             .findFirst()
+                            .filter(this::tryExpire)
                             .orElse(null);
         }
         if (oldest != null) oldest.evict();
@@ -125,7 +136,15 @@ public final class UnauthenticatedAllowance {
         boolean serverIsSlow = awaitingClient.size() <= entryCount / 2;
         if (serverIsSlow || totalChargedBytes <= allowanceBytes()) return null;
         Entry oldest = awaitingClient.getFirst();
-        return oldest.hasWaited(CONNECTION_GRACE) ? oldest : null;
+        return tryExpire(oldest) ? oldest : null;
+    }
+
+    /** Returns whether an entry is past its grace period. If so, the caller must evict it. */
+    private boolean tryExpire(Entry entry) {
+        long now = nanoTime.getAsLong();
+        if (!entry.hasWaited(now - floodEndNanos < 0 ? FLOOD_GRACE : CONNECTION_GRACE)) return false;
+        floodEndNanos = now + FLOOD_TIMEOUT.toNanos();
+        return true;
     }
 
     private long allowanceBytes() {

@@ -61,6 +61,14 @@ final class RawHttp2Client {
             GrpcServerSettings settings,
             HttpHandler httpHandler,
             ServerServiceDefinition... services) {
+        this(settings, Attributes.EMPTY, httpHandler, services);
+    }
+
+    RawHttp2Client(
+            GrpcServerSettings settings,
+            Attributes attributes,
+            HttpHandler httpHandler,
+            ServerServiceDefinition... services) {
         reader =
                 new Http2FrameReader(
                         new byte[0],
@@ -78,7 +86,7 @@ final class RawHttp2Client {
                         scheduler,
                         scheduler.ticker(),
                         TrafficListener.NONE);
-        connection = server.open(sink, Attributes.EMPTY, httpHandler);
+        connection = server.open(sink, attributes, httpHandler);
     }
 
     static RawHttp2Client connect(

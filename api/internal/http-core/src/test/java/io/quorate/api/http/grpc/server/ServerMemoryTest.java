@@ -5,6 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.http.HttpRequest;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.ConnectionAttributes;
+import io.grpc.Attributes;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.grpc.Codec;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -156,6 +161,59 @@ final class ServerMemoryTest {
         other.runTasks();
         assertTrue(hasFrame(other, Http2Frames.WINDOW_UPDATE));
         assertEquals(19, budget.requests().waiterCount());
+    }
+
+    @Test
+    void withoutAuthOnlyACompleteMessageAuthenticatesItsConnection() {
+        RawHttp2Client client = connectUnauthenticated(memory);
+        byte[] message = message(10);
+        client.headers(1, TestService.ECHO).data(1, Arrays.copyOf(message, 9), false).send();
+        assertFalse(client.connection.memory().isAuthenticated());
+
+        client.data(1, Arrays.copyOfRange(message, 9, message.length), true).send();
+        assertTrue(client.connection.memory().isAuthenticated());
+    }
+
+    @Test
+    void withAuthOnlyAValidTokenAuthenticatesItsConnection() {
+        var authenticator =
+                new ServerMemory.Authenticator() {
+                    @Override
+                    public boolean isEnabled() {
+                        return true;
+                    }
+
+                    @Override
+                    public boolean verify(HttpRequest head) {
+                        return head.header("token").equals("valid");
+                    }
+                };
+        RawHttp2Client client =
+                connectUnauthenticated(
+                        new ServerMemory(budget, memory.classifier(), authenticator, () -> 0));
+        ConnectionMemory account = client.connection.memory();
+        for (String token : List.of("forged", "valid")) {
+            int stream = token.equals("valid") ? 3 : 1;
+            client.headers(stream, TestService.ECHO, "token", token);
+            client.data(stream, message(10), true).send();
+            // A request stays charged until its token has been verified.
+            account.awaitReleased();
+            assertEquals(token.equals("valid"), account.isAuthenticated());
+        }
+    }
+
+    private RawHttp2Client connectUnauthenticated(ServerMemory serverMemory) {
+        ConnectionMemory account = new ConnectionMemory(serverMemory);
+        account.markUnauthenticated(0, this, () -> {});
+        var client =
+                new RawHttp2Client(
+                        GrpcServerSettings.DEFAULTS.withMemory(serverMemory),
+                        Attributes.newBuilder().set(ConnectionAttributes.MEMORY, account).build(),
+                        HttpHandler.NONE,
+                        service.definition());
+        clients.add(client);
+        client.bytes(Http2Frames.preface()).bytes(Http2Frames.settings()).send();
+        return client;
     }
 
     @Test
