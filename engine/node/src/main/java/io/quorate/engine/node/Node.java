@@ -1,9 +1,13 @@
 package io.quorate.engine.node;
 
+import static io.quorate.engine.node.settings.MemberSettings.INITIAL_ELECTION_TICK_ADVANCE;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
+
 import static java.lang.System.Logger.Level.INFO;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.client.Request;
@@ -17,12 +21,13 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.node.maintenance.PeerHashClient;
 import io.quorate.engine.node.maintenance.PeriodicTasks;
-import io.quorate.engine.node.membership.ClusterSettings;
+import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.metrics.AppendStatistics;
 import io.quorate.engine.node.raft.ElectionTickAdvance;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.raft.RaftLoop;
 import io.quorate.engine.node.raft.RaftStatusJson;
+import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
@@ -63,7 +68,7 @@ public final class Node implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private final NodeConfig config;
-    private final ClusterSettings clusterSettings;
+
     private final NodeRuntime runtime;
     private final NodeComponents components;
     private final AdmissionGate admission;
@@ -99,63 +104,61 @@ public final class Node implements AutoCloseable {
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener) {
-        return start(config, ClusterSettings.STANDALONE, log, store, metrics, listener);
+        return start(config, ClusterEnvironment.STANDALONE, log, store, metrics, listener);
     }
 
     /**
-     * Starts a member with the given cluster settings. Otherwise behaves like the standalone
-     * variant.
+     * Starts a member that may have peers. Otherwise behaves like the standalone variant.
      *
      * @throws io.quorate.spi.transport.TransportException if a peer address cannot be bound
      */
     public static Node start(
             NodeConfig config,
-            ClusterSettings clusterSettings,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener) {
-        return start(config, clusterSettings, log, store, metrics, listener, NodeRuntime.system());
+        return start(config, cluster, log, store, metrics, listener, NodeRuntime.system());
     }
 
-    /** Starts a member with the given cluster settings, clocks and threads. */
+    /** Starts a member that may have peers, with the given clocks and threads. */
     public static Node start(
             NodeConfig config,
-            ClusterSettings clusterSettings,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateStore store,
             MetricRegistry metrics,
             NodeListener listener,
             NodeRuntime runtime) {
-        try (var closeGuard = new CloseGuard(log, store)) {
-            Node node = new Node(config, clusterSettings, log, store, metrics, listener, runtime);
-            closeGuard.release();
-            node.startLoops();
-            return node;
+        Node node;
+        try {
+            node = new Node(config, cluster, log, store, metrics, listener, runtime);
+        } catch (RuntimeException | Error e) {
+            var stores = new CloseStack();
+            stores.add(store);
+            stores.add(log);
+            stores.closeAfter(e);
+            throw e;
         }
+        node.startLoops();
+        return node;
     }
 
     private Node(
             NodeConfig config,
-            ClusterSettings clusterSettings,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateStore store,
             MetricRegistry registry,
             NodeListener listener,
             NodeRuntime runtime) {
         this.config = config;
-        this.clusterSettings = clusterSettings;
+
         this.runtime = runtime;
         this.components =
                 new NodeComponents(
-                        config,
-                        clusterSettings,
-                        log,
-                        store,
-                        registry,
-                        listener,
-                        runtime,
-                        this::halt);
+                        config, cluster, log, store, registry, listener, runtime, this::halt);
         var etcdMembers =
                 new EtcdMemberDetector(
                         memberId(),
@@ -173,7 +176,7 @@ public final class Node implements AutoCloseable {
 
     private void tick() {
         components.raftLoop.tick();
-        components.proposer.tick();
+        components.submitter.tick();
         components.peers.ifPresent(PeerManager::tick);
         components.leases.tick();
         components.v2Expirer.tick();
@@ -182,7 +185,9 @@ public final class Node implements AutoCloseable {
         components.negotiator.tick();
         components.versionMonitor.tick();
         admission.tick();
-        components.diskMonitor.tick();
+        components.diskMonitor.tick(
+                alarm -> components.proposer.proposeIdempotent(new Command.RaiseAlarm(alarm)),
+                components.applyLoop::retryCommit);
         components.shutdown.tick();
     }
 
@@ -226,7 +231,7 @@ public final class Node implements AutoCloseable {
     }
 
     private Optional<ElectionTickAdvance> startTickAdvance(PeerManager peers) {
-        if (!clusterSettings.electionTickAdvance()) {
+        if (!config.get(INITIAL_ELECTION_TICK_ADVANCE)) {
             LOG.log(
                     INFO,
                     "skipping initial election tick advance",
@@ -457,7 +462,7 @@ public final class Node implements AutoCloseable {
 
     /** Returns the maximum size of an encoded proposal, in bytes. */
     public int maxRequestBytes() {
-        return config.maxRequestBytes();
+        return config.get(MAX_REQUEST_BYTES);
     }
 
     /**
@@ -505,7 +510,7 @@ public final class Node implements AutoCloseable {
 
     /** Returns the current status of this member. */
     public NodeStatus status() {
-        RaftLoop.View view = components.raftLoop.view();
+        ReplicaState.View view = components.replica.view();
         return new NodeStatus(
                 components.identity.clusterId(),
                 components.identity.memberId(),
@@ -563,12 +568,12 @@ public final class Node implements AutoCloseable {
 
     /** Returns the current Raft term. */
     public long term() {
-        return components.raftLoop.view().term();
+        return components.replica.term();
     }
 
     /** Returns the ID of the leader, or 0 if none is known. */
     public long leader() {
-        return components.raftLoop.view().leader();
+        return components.replica.leader();
     }
 
     /**
@@ -579,7 +584,7 @@ public final class Node implements AutoCloseable {
      */
     public boolean expectsLeader() {
         return leader() != 0
-                || components.raftLoop.hadLeaderContactWithin(2 * electionTimeout().toNanos());
+                || components.replica.hadLeaderContactWithin(2 * electionTimeout().toNanos());
     }
 
     /**
@@ -587,7 +592,7 @@ public final class Node implements AutoCloseable {
      * one.
      */
     public Optional<Duration> leaderAge() {
-        OptionalLong electedAt = components.raftLoop.leaderChangedAt();
+        OptionalLong electedAt = components.replica.leaderChangedAt();
         return electedAt.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -601,27 +606,22 @@ public final class Node implements AutoCloseable {
 
     /** Returns whether this member is a learner in its applied configuration. */
     public boolean isLearner() {
-        return components
-                .raftLoop
-                .view()
-                .conf()
-                .learners()
-                .contains(components.identity.memberId());
+        return components.replica.view().conf().learners().contains(components.identity.memberId());
     }
 
     /** Returns the highest log index known to be committed. */
     public long committedIndex() {
-        return components.raftLoop.view().commit();
+        return components.replica.view().commit();
     }
 
     /** Returns the highest log index that is visible to reads. */
     public long appliedIndex() {
-        return components.applyLoop.applied().index();
+        return components.replica.applied().index();
     }
 
     /** Returns the number of local proposals in flight. */
     public int pendingProposalCount() {
-        return components.proposer.pendingCount();
+        return components.submitter.pendingCount();
     }
 
     /**
@@ -660,12 +660,12 @@ public final class Node implements AutoCloseable {
     /** Fails all pending requests and signals the loops to stop, without waiting for them. */
     private void halt() {
         failPendingRequests();
-        components.raftLoop.post(RaftEvent.Signal.STOP);
+        components.inbox.post(RaftEvent.Signal.STOP);
         components.applyLoop.stop();
     }
 
     private void failPendingRequests() {
-        components.proposer.close();
+        components.submitter.close();
         components.authentication.close();
         components.publisher.stop();
         components.negotiator.stop();
@@ -703,31 +703,6 @@ public final class Node implements AutoCloseable {
         components.closeState();
         try (components.store) {
             components.log.close();
-        }
-    }
-
-    /** Closes the log and the store unless ownership was released. */
-    private static final class CloseGuard implements AutoCloseable {
-        private final RaftLog log;
-        private final StateStore store;
-        private boolean released;
-
-        private CloseGuard(RaftLog log, StateStore store) {
-            this.log = log;
-            this.store = store;
-        }
-
-        private void release() {
-            released = true;
-        }
-
-        @Override
-        public void close() {
-            if (!released) {
-                try (store) {
-                    log.close();
-                }
-            }
         }
     }
 }

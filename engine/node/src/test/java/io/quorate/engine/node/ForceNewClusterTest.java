@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.engine.node.TestCluster.Replica;
-import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.StorageProvider;
 
@@ -29,7 +28,7 @@ final class ForceNewClusterTest {
     @Tag("RC-11")
     @Tag("FL-101")
     void survivorContinuesAloneWithItsData() {
-        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
             List.of("a", "b", "c")
                     .forEach(n -> cluster.start(n, storageProvider, directory.resolve(n)));
             cluster.awaitReady();
@@ -74,7 +73,7 @@ final class ForceNewClusterTest {
 
     @Test
     void promotionOfALearnerIsNotCountedAsARemoval() {
-        try (TestCluster cluster = TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT);
+        try (TestCluster cluster = TestCluster.unstarted(1);
                 CapturedLog log = new CapturedLog()) {
             Replica voter = cluster.start("a", storageProvider, directory.resolve("a"));
             cluster.awaitReady();
@@ -91,7 +90,7 @@ final class ForceNewClusterTest {
     @Test
     @Tag("RC-11")
     void keepsUncommittedWrites() {
-        try (TestCluster cluster = TestCluster.unstarted(3, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(3)) {
             List.of("a", "b", "c")
                     .forEach(n -> cluster.start(n, storageProvider, directory.resolve(n)));
             cluster.awaitReady();

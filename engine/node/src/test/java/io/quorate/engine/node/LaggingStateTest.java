@@ -73,7 +73,7 @@ final class LaggingStateTest {
 
     @Test
     void lastOfTwoMembersRestartsAloneAfterRemoval() {
-        try (TestCluster cluster = TestCluster.unstarted(2, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(2)) {
             for (String name : List.of("a", "b")) {
                 cluster.start(name, new SimulatedLog(), new SimulatedStore());
             }
@@ -99,7 +99,7 @@ final class LaggingStateTest {
 
     @Test
     void forceNewClusterIgnoresRejectedChangesAtAnyFlushedIndex() {
-        try (TestCluster cluster = TestCluster.unstarted(1, NodeConfig.DEFAULT_SNAPSHOT_COUNT)) {
+        try (TestCluster cluster = TestCluster.unstarted(1)) {
             var log = new SimulatedLog();
             try (Replica originalReplica = cluster.start("a", log, new SimulatedStore())) {
                 await(originalReplica.node.ready());

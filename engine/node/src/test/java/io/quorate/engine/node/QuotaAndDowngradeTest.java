@@ -2,6 +2,7 @@ package io.quorate.engine.node;
 
 import static io.quorate.engine.node.TestMember.await;
 import static io.quorate.engine.node.TestMember.errorOf;
+import static io.quorate.engine.node.settings.MemberSettings.QUOTA_BACKEND_BYTES;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -11,10 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.proto.PutRequest;
-import io.quorate.engine.node.config.MaintenanceConfig;
-import io.quorate.engine.node.config.MaintenanceConfig.AutoCompaction;
-import io.quorate.engine.node.config.MaintenanceConfig.CompactionThrottle;
-import io.quorate.engine.node.config.MaintenanceConfig.CorruptCheck;
+import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -41,14 +39,7 @@ class QuotaAndDowngradeTest {
     }
 
     private static TestMember start(long quota, SimulatedLog log, StateStore store) {
-        var maintenanceConfig =
-                new MaintenanceConfig(
-                        quota,
-                        new AutoCompaction.Off(),
-                        CorruptCheck.OFF,
-                        CompactionThrottle.DEFAULT,
-                        Duration.ofMillis(100));
-        var config = TestMember.CONFIG.with(maintenanceConfig);
+        var config = TestMember.CONFIG.with(QUOTA_BACKEND_BYTES, quota);
         return new TestMember(config, log, store).awaitReady();
     }
 

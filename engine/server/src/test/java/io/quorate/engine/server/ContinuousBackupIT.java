@@ -1,17 +1,21 @@
 package io.quorate.engine.server;
 
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_SETTING;
+import static io.quorate.engine.node.settings.BackupSettings.BACKUP_URL;
+import static io.quorate.engine.node.settings.FeatureSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.engine.backup.capture.BackupPolicy;
 import io.quorate.engine.backup.catalog.Catalog;
 import io.quorate.engine.backup.catalog.Generation;
 import io.quorate.engine.backup.catalog.ManifestName;
 import io.quorate.engine.backup.format.BackupReader;
 import io.quorate.engine.backup.format.LogPoint;
 import io.quorate.engine.backup.format.Segment;
-import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.server.config.BackupConfig;
+import io.quorate.engine.node.apply.Checkpointer;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.BackupPlugins;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -24,7 +28,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,9 +37,6 @@ import java.util.concurrent.TimeUnit;
 @Tag("ci")
 class ContinuousBackupIT extends ClusterTestBase {
     /** Compacts the log after every 20 entries, and keeps none for followers. */
-    private static final ServerConfig.Raft EAGER_COMPACTION =
-            new ServerConfig.Raft(1, 0, Duration.ofMillis(50), Duration.ofMillis(500), true, true);
-
     @Test
     void logIsRetainedThroughAnOutageAndARestartAndTheTailIsUploadedOnStop() throws Exception {
         reservePeerUrl("a");
@@ -50,7 +50,7 @@ class ContinuousBackupIT extends ClusterTestBase {
         // member could find an empty store and start a new history.
         Path file = Files.createFile(directory.resolve("file"));
         Files.move(file, backups, StandardCopyOption.ATOMIC_MOVE);
-        for (int i = 0; i < 3 * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR; i++) {
+        for (int i = 0; i < 3 * Checkpointer.MAX_SNAPSHOT_COUNT_FACTOR; i++) {
             put(server, "key", "v" + i);
         }
         EtcdServer failing = server;
@@ -74,34 +74,15 @@ class ContinuousBackupIT extends ClusterTestBase {
     }
 
     private EtcdServer startWithBackup(Path backups) throws Exception {
-        ServerConfig base = config("a", "a", false, ServerConfig.Cluster.DEFAULT);
-        var policy = new BackupPolicy(Duration.ofHours(1), Duration.ofDays(1));
-        var backup =
-                new BackupConfig(
-                        "file://" + backups,
-                        Map.of("file", Map.of("min-free-bytes", "0")),
-                        policy,
-                        NodeConfig.DEFAULT_MAX_LOG_BYTES);
+        ServerConfig base = config("a", "a", false);
+
         EtcdServer server =
                 start(
-                        new ServerConfig(
-                                base.name(),
-                                base.dataDir(),
-                                base.walDir(),
-                                base.addresses(),
-                                base.bootstrap(),
-                                EAGER_COMPACTION,
-                                base.limits(),
-                                base.maintenance(),
-                                base.storage(),
-                                base.cluster(),
-                                base.http(),
-                                base.security(),
-                                base.auth(),
-                                base.hostOptions(),
-                                base.policies(),
-                                Optional.of(backup),
-                                base.features()));
+                        base.with(SNAPSHOT_COUNT, 1)
+                                .with(SNAPSHOT_CATCHUP_ENTRIES, 0)
+                                .with(ELECTION_TIMEOUT, 500)
+                                .with(BACKUP_URL, "file://" + backups)
+                                .with(BACKUP_SETTING, "file.min-free-bytes=0"));
         server.ready().get(60, TimeUnit.SECONDS);
         return server;
     }

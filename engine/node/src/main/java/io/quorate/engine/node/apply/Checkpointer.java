@@ -1,9 +1,13 @@
 package io.quorate.engine.node.apply;
 
+import static io.quorate.engine.node.settings.MemberSettings.SNAPSHOT_COUNT;
+
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.metrics.NodeMetrics;
+import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.state.StateWriter;
+import io.quorate.spi.storage.IoThread;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
@@ -39,10 +43,17 @@ public final class Checkpointer {
      */
     private static final long MAX_APPLY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /**
+     * Bounds the replay at startup: a checkpoint is due after this multiple of the snapshot count,
+     * however small the entries are.
+     */
+    public static final int MAX_SNAPSHOT_COUNT_FACTOR = 20;
+
     private final long snapshotCount;
     private final long maxEntries;
     private final long checkpointBytes;
     private final long maxLogBytes;
+    private final long maxUncommittedBytes;
     private final LongSupplier logSizeBytes;
     private final LongSupplier nanoTime;
     private final NodeMetrics.CheckpointDurations checkpointMetrics;
@@ -62,6 +73,7 @@ public final class Checkpointer {
     /**
      * Creates a checkpointer.
      *
+     * @param maxUncommittedBytes the heap size of applied changes above which they are committed
      * @param logSizeBytes supplies the size of the log on disk
      * @param checkpointMetrics records the duration of each successful flush
      * @param onDurable receives the durable position, on any thread
@@ -70,21 +82,23 @@ public final class Checkpointer {
      */
     public Checkpointer(
             NodeConfig config,
+            long maxUncommittedBytes,
             LongSupplier logSizeBytes,
             LongSupplier nanoTime,
             NodeMetrics.CheckpointDurations checkpointMetrics,
             Consumer<LogPosition> onDurable,
             Consumer<Throwable> onFailure,
             DiskSpaceMonitor diskMonitor) {
-        this.snapshotCount = config.snapshotCount();
+        this.snapshotCount = config.get(SNAPSHOT_COUNT);
         this.maxEntries =
                 Math.min(
-                        snapshotCount * NodeConfig.MAX_SNAPSHOT_COUNT_FACTOR,
+                        snapshotCount * MAX_SNAPSHOT_COUNT_FACTOR,
                         Math.max(
-                                NodeConfig.DEFAULT_SNAPSHOT_COUNT,
+                                Configuration.DEFAULT.get(SNAPSHOT_COUNT),
                                 config.memory().storageBytes() / STORAGE_BYTES_PER_ENTRY));
         this.checkpointBytes = config.checkpointBytes();
         this.maxLogBytes = config.maxLogBytes();
+        this.maxUncommittedBytes = maxUncommittedBytes;
         this.logSizeBytes = logSizeBytes;
         this.nanoTime = nanoTime;
         this.checkpointMetrics = checkpointMetrics;
@@ -133,6 +147,28 @@ public final class Checkpointer {
         onFlushed(position);
         onDurable.accept(position);
         return true;
+    }
+
+    /** Returns whether the uncommitted changes exceed their limit. */
+    boolean isBufferFull(StateWriter state) {
+        return state.uncommittedHeapBytes() > maxUncommittedBytes;
+    }
+
+    /** Tells the disk monitor how much room is left for uncommitted changes. */
+    void reportBufferSpace(StateWriter state) {
+        diskMonitor.setStateBufferBytes(maxUncommittedBytes - state.uncommittedHeapBytes());
+    }
+
+    /**
+     * Flushes the state store. If the disk is full, the next start replays the entries from the
+     * log.
+     */
+    void flushOnStop(StateWriter state) {
+        try {
+            IoThread.await(state.commit(Durability.SYNC));
+        } catch (StorageException.NoSpaceException e) {
+            diskMonitor.onNoSpace(DiskSpaceMonitor.Component.STATE, e);
+        }
     }
 
     private boolean commit(StateWriter state, boolean asCheckpoint) {

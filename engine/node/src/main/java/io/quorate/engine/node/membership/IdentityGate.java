@@ -1,5 +1,7 @@
 package io.quorate.engine.node.membership;
 
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
@@ -99,7 +101,7 @@ public final class IdentityGate {
      */
     public IdentityGate(
             NodeConfig config,
-            ClusterSettings cluster,
+            ClusterEnvironment cluster,
             RaftLog log,
             StateReader state,
             NodeRuntime runtime) {
@@ -141,6 +143,11 @@ public final class IdentityGate {
                 && (startedWithoutEntries
                         || identity.listsAny(
                                 id -> id != memberId && !state.membership().isRemoved(id)));
+    }
+
+    /** Returns the ID of this member. */
+    public long memberId() {
+        return memberId;
     }
 
     /** Restarts the wait, if it is in progress, because an unknown peer has connected. */
@@ -269,7 +276,7 @@ public final class IdentityGate {
             }
         }
         if (refusedBy != 0) {
-            String advice = replacementAdvice(memberId, config.name(), config.peerUrls());
+            String advice = replacementAdvice(memberId, config.get(NAME), config.peerUrls());
             onFailure.accept(
                     new IllegalStateException(
                             "member %x has run with another data directory, which member %x knows; %s. If the cluster was restored or created anew on purpose, stop and replace member %x instead"

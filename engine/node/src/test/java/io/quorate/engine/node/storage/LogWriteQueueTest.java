@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
 /** Tests the order of log writes when a full disk rolls some of them back. */
@@ -37,7 +36,7 @@ class LogWriteQueueTest {
                             new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE),
                             () -> 0),
                     MemoryPool.unlimited("raft"),
-                    new DiskSpaceMonitor(1, List::of, alarm -> new CompletableFuture<>(), () -> {}),
+                    new DiskSpaceMonitor(1, List::of),
                     () -> {});
 
     private void enqueueEntries(long first, long last, long term) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.engine.node.settings.SecuritySettings.BCRYPT_COST;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
@@ -63,7 +64,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.InputStream;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.TreeMap;
@@ -78,15 +78,7 @@ class AuthServiceTest {
     private static final String OLD_AUTH_REVISION = "etcdserver: revision of auth store is old";
 
     private final TestServer server =
-            new TestServer(
-                    new ServiceSettings(
-                            ServiceSettings.DEFAULT_MAX_REQUEST_BYTES,
-                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                            ServiceSettings.DEFAULT_QUOTA_BYTES,
-                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                            Duration.ofMinutes(10),
-                            false,
-                            Passwords.MIN_COST));
+            new TestServer(ServiceSettings.DEFAULT.with(BCRYPT_COST, Passwords.MIN_COST));
     private final AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(server.channel);
     private final LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(server.channel);
 

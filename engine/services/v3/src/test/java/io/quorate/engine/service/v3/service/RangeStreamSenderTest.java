@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.service;
 
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.service.v3.TestRequests.assertRejected;
 import static io.quorate.engine.service.v3.TestRequests.bytes;
 import static io.quorate.engine.service.v3.TestRequests.get;
@@ -40,15 +41,7 @@ class RangeStreamSenderTest {
     private static final int KEY_COUNT = 100;
 
     private final TestServer server =
-            new TestServer(
-                    new ServiceSettings(
-                            CHUNK_BYTES,
-                            ServiceSettings.DEFAULT_MAX_TXN_OPS,
-                            ServiceSettings.DEFAULT_QUOTA_BYTES,
-                            ServiceSettings.DEFAULT_SLOW_REQUEST_THRESHOLD,
-                            ServiceSettings.DEFAULT_WATCH_PROGRESS_INTERVAL,
-                            false,
-                            ServiceSettings.DEFAULT_BCRYPT_COST));
+            new TestServer(ServiceSettings.DEFAULT.with(MAX_REQUEST_BYTES, CHUNK_BYTES));
 
     @AfterEach
     void stop() {
