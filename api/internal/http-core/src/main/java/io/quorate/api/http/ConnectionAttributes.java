@@ -1,7 +1,7 @@
 package io.quorate.api.http;
 
-import io.quorate.api.http.memory.ConnectionMemory;
 import io.grpc.Attributes;
+import io.quorate.api.http.memory.ConnectionMemory;
 
 import java.security.cert.Certificate;
 import java.util.List;

@@ -89,10 +89,13 @@ public final class ClientListeners implements AutoCloseable {
             ExtensionListeners extensionListeners,
             MetricRegistry metrics,
             ServerLifecycle lifecycle,
-            MemoryBudget budget,
-            TokenAuthenticator authenticator) {
+            MemoryBudget budget) {
         this.memory =
-                new ServerMemory(budget, new EtcdRequestClassifier(), authenticator, System::nanoTime);
+                new ServerMemory(
+                        budget,
+                        new EtcdRequestClassifier(),
+                        services.tokenAuthenticator(),
+                        System::nanoTime);
         metrics.gauge(
                 "quorate_memory_borrowed_bytes",
                 "The part of the state share that connections have borrowed.",

@@ -105,6 +105,11 @@ public final class ClientServices {
         return httpHandler;
     }
 
+    /** Returns what tells the listeners which connections are authenticated. */
+    TokenAuthenticator tokenAuthenticator() {
+        return new TokenAuthenticator(node);
+    }
+
     /** Adds the routes of a client listener. */
     void addClientRoutes(HttpRouting.Builder routing) {
         // The registry comes first, because at the root path it serves its own /health.

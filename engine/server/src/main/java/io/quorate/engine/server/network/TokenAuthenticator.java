@@ -7,8 +7,6 @@ import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.state.StateReader;
 
-import jakarta.inject.Inject;
-
 import java.util.Set;
 
 /**
@@ -22,7 +20,6 @@ final class TokenAuthenticator implements ServerMemory.Authenticator {
     private final StateReader state;
     private final Authentication authentication;
 
-    @Inject
     TokenAuthenticator(Node node) {
         this.state = node.state();
         this.authentication = node.authentication();

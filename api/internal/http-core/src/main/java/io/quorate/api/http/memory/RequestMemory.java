@@ -1,6 +1,5 @@
 package io.quorate.api.http.memory;
 
-import java.util.concurrent.Future;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.memory.ServerMemory.Priority;
 
@@ -10,6 +9,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -242,7 +242,9 @@ public final class RequestMemory {
 
     /** Returns the size of the reservation, or 0 if it has not been granted. */
     public synchronized long reservedBytes() {
-        return reservation != null && reservation.state() == Future.State.SUCCESS ? reservationBytes : 0;
+        return reservation != null && reservation.state() == Future.State.SUCCESS
+                ? reservationBytes
+                : 0;
     }
 
     /** Returns whether a reservation has been requested but not granted. */
@@ -298,7 +300,8 @@ public final class RequestMemory {
             releaseReserved(reserved - bytes);
             reservationBytes = bytes;
         } else if (reserved > 0
-                && !inConnectionsPool && connection.tryReserve(bytes - reserved, true)) {
+                && !inConnectionsPool
+                && connection.tryReserve(bytes - reserved, true)) {
             // Overtakes the waiting requests, which need this one to finish.
             reservationBytes = bytes;
         } else {

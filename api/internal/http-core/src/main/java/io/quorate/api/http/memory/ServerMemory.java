@@ -1,14 +1,14 @@
 package io.quorate.api.http.memory;
 
-import java.util.function.LongSupplier;
-import io.quorate.api.http.HttpRequest;
 import io.grpc.MethodDescriptor;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.HttpRequest;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * The memory that all listeners of a server share. Thread-safe.

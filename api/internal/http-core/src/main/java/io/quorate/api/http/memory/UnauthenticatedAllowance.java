@@ -36,12 +36,14 @@ public final class UnauthenticatedAllowance {
     static final Duration CONNECTION_GRACE = Duration.ofSeconds(3);
 
     /**
-     * Replaces {@link #CONNECTION_GRACE} during a flood. A listener accepts one allowance of stalled
-     * connections in this time, so a longer one overflows the accept queue.
+     * Replaces {@link #CONNECTION_GRACE} during a flood. A listener accepts one allowance of
+     * stalled connections in this time, so a longer one overflows the accept queue.
      */
     static final Duration FLOOD_GRACE = Duration.ofMillis(250);
 
-    /** A flood begins when a connection is evicted to make room, and ends after this long without. */
+    /**
+     * A flood begins when a connection is evicted to make room, and ends after this long without.
+     */
     static final Duration FLOOD_TIMEOUT = Duration.ofSeconds(30);
 
     /** How long an upload may take for the progress that {@link StallDetector} requires. */
@@ -142,7 +144,8 @@ public final class UnauthenticatedAllowance {
     /** Returns whether an entry is past its grace period. If so, the caller must evict it. */
     private boolean tryExpire(Entry entry) {
         long now = nanoTime.getAsLong();
-        if (!entry.hasWaited(now - floodEndNanos < 0 ? FLOOD_GRACE : CONNECTION_GRACE)) return false;
+        if (!entry.hasWaited(now - floodEndNanos < 0 ? FLOOD_GRACE : CONNECTION_GRACE))
+            return false;
         floodEndNanos = now + FLOOD_TIMEOUT.toNanos();
         return true;
     }

@@ -2,8 +2,8 @@ package io.quorate.api.http.server;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.ConnectionMemory;
+import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.ClientSocket;
 
 import org.junit.jupiter.api.Test;
@@ -38,7 +38,9 @@ final class ClientSocketTest {
                     SocketChannel client = SocketChannel.open(listener.getLocalAddress());
                     SocketChannel accepted = listener.accept();
                     channels.addAll(List.of(client, accepted));
-                    var socket = new ClientSocket(accepted, new ConnectionMemory(ServerMemory.UNLIMITED));
+                    var socket =
+                            new ClientSocket(
+                                    accepted, new ConnectionMemory(ServerMemory.UNLIMITED));
                     // Both tasks end with an exception when their channel is closed.
                     var _ = clients.submit(() -> flood(client));
                     var _ = readers.submit(() -> process(socket, reading));

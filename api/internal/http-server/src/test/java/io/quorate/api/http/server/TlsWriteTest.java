@@ -79,7 +79,8 @@ final class TlsWriteTest {
         channel.setOption(StandardSocketOptions.SO_SNDBUF, 64 << 10);
         SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(false);
-        ClientSocket socket = new ClientSocket(channel, new ConnectionMemory(ServerMemory.UNLIMITED));
+        ClientSocket socket =
+                new ClientSocket(channel, new ConnectionMemory(ServerMemory.UNLIMITED));
         try {
             socket.startTls(engine, false);
             socket.get();

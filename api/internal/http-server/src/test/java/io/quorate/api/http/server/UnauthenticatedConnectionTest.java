@@ -5,21 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import org.junit.jupiter.api.BeforeAll;
-import java.nio.file.Files;
-import java.util.Base64;
-import java.security.KeyStore;
-import java.util.concurrent.TimeUnit;
 import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsContexts;
 import io.quorate.api.tls.TlsPolicy;
-import io.quorate.api.common.MemberUrl;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,10 +25,14 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -63,7 +63,18 @@ final class UnauthenticatedConnectionTest {
         var certificate = pem(directory, "CERTIFICATE", store.getCertificate("a").getEncoded());
         var key = pem(directory, "PRIVATE KEY", store.getKey("a", password).getEncoded());
         var config =
-                new TlsConfig(certificate, key, certificate, key, certificate, true, Optional.empty(), List.of(), List.of(), false, false);
+                new TlsConfig(
+                        certificate,
+                        key,
+                        certificate,
+                        key,
+                        certificate,
+                        true,
+                        Optional.empty(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        false);
         mutualTls = new TlsContexts(config, TlsPolicy.DEFAULT);
     }
 
@@ -72,7 +83,13 @@ final class UnauthenticatedConnectionTest {
         return Optional.of(
                 Files.writeString(
                         directory.resolve(type),
-                        "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n"));
+                        "-----BEGIN "
+                                + type
+                                + "-----\n"
+                                + text
+                                + "\n-----END "
+                                + type
+                                + "-----\n"));
     }
 
     @AfterEach
@@ -158,7 +175,8 @@ final class UnauthenticatedConnectionTest {
     }
 
     private Socket connectWithCertificate() throws IOException {
-        return mutualTls.newClientContext()
+        return mutualTls
+                .newClientContext()
                 .getSocketFactory()
                 .createSocket(connect(), "127.0.0.1", listener.boundUrl().port(), true);
     }

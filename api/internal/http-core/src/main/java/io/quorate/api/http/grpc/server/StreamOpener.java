@@ -1,6 +1,5 @@
 package io.quorate.api.http.grpc.server;
 
-import io.quorate.api.http.memory.ConnectionMemory;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
@@ -16,6 +15,7 @@ import io.quorate.api.http.http2.Http2Writer;
 import io.quorate.api.http.http2.frame.Http2ConnectionException;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.RequestMemory;
 
 import org.jspecify.annotations.Nullable;
@@ -145,7 +145,10 @@ final class StreamOpener {
 
     private HttpRequest toRequest(ReceivedHeaders headers) {
         return new HttpRequest(
-                headers.method(), headers.path(), headers.fieldsWithHost(), connection.attributes());
+                headers.method(),
+                headers.path(),
+                headers.fieldsWithHost(),
+                connection.attributes());
     }
 
     private void refuseStream(int streamId) throws Http2ConnectionException {

@@ -5,11 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.http.HttpRequest;
-import io.quorate.api.http.HttpHandler;
-import io.quorate.api.http.ConnectionAttributes;
 import io.grpc.Attributes;
-import io.quorate.api.http.memory.ConnectionMemory;
 import io.grpc.Codec;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -19,9 +15,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.quorate.api.common.memory.MemoryBudget;
+import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.grpc.GrpcMessageCodec;
 import io.quorate.api.http.http2.frame.Http2ErrorCode;
 import io.quorate.api.http.http2.frame.Http2Frames;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.ServerMemory;
 
 import org.junit.jupiter.api.AfterEach;

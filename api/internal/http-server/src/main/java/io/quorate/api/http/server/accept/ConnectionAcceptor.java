@@ -3,17 +3,16 @@ package io.quorate.api.http.server.accept;
 import static java.lang.System.Logger.Level.TRACE;
 import static java.lang.System.Logger.Level.WARNING;
 
-import java.util.concurrent.TimeUnit;
-import io.quorate.api.http.memory.UnauthenticatedAllowance;
-import io.quorate.api.http.memory.ConnectionMemory;
 import io.helidon.common.socket.HelidonSocket;
 import io.helidon.common.socket.SocketOptions;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.ListenerConfig;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.memory.StallDetector;
+import io.quorate.api.http.memory.UnauthenticatedAllowance;
 import io.quorate.api.http.server.helidon.ClientSocket;
 
 import java.io.IOException;
@@ -28,6 +27,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**

@@ -1,12 +1,12 @@
 package io.quorate.api.http.server.http1;
 
-import io.quorate.api.http.memory.ConnectionMemory;
 import io.helidon.http.DateTime;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.SocketSink;
