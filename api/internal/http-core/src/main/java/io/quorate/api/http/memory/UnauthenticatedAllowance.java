@@ -144,8 +144,8 @@ public final class UnauthenticatedAllowance {
     /** Returns whether an entry is past its grace period. If so, the caller must evict it. */
     private boolean tryExpire(Entry entry) {
         long now = nanoTime.getAsLong();
-        if (!entry.hasWaited(now - floodEndNanos < 0 ? FLOOD_GRACE : CONNECTION_GRACE))
-            return false;
+        Duration grace = now - floodEndNanos < 0 ? FLOOD_GRACE : CONNECTION_GRACE;
+        if (!entry.hasWaited(grace)) return false;
         floodEndNanos = now + FLOOD_TIMEOUT.toNanos();
         return true;
     }
