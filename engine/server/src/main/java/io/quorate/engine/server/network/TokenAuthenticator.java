@@ -1,5 +1,6 @@
 package io.quorate.engine.server.network;
 
+import java.util.concurrent.CompletableFuture;
 import io.quorate.api.gateway.GrpcGateway;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.memory.ServerMemory;
@@ -36,14 +37,15 @@ final class TokenAuthenticator implements ServerMemory.Authenticator {
     }
 
     @Override
-    public boolean verify(HttpRequest head) {
+    public CompletableFuture<Boolean> verify(HttpRequest head) {
         String token = head.header("token");
         if (token.isEmpty()) token = GrpcGateway.token(head);
         // A password of the v2 API must not reach the authentication plugins as a token.
-        if (token.isEmpty() || token.regionMatches(true, 0, "Basic ", 0, 6)) return false;
+        if (token.isEmpty() || token.regionMatches(true, 0, "Basic ", 0, 6)) {
+ return CompletableFuture.completedFuture(false);
+}
         return authentication
                 .resolveCaller(token.replaceFirst("^Bearer ", ""))
-                .handle((caller, failure) -> failure == null)
-                .join();
+                .handle((caller, failure) -> failure == null);
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.api.http.memory;
 
+import io.quorate.api.http.HttpRequest;
 import io.grpc.Attributes;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.ConnectionAttributes;
@@ -28,6 +29,7 @@ public final class ConnectionMemory {
     private int requestCount;
     private int essentialCount;
     private boolean verifyingCredentials;
+    private boolean verifiedBefore;
 
     /** Creates the account of a connection that needs no authentication. */
     public ConnectionMemory(ServerMemory server) {
@@ -69,15 +71,35 @@ public final class ConnectionMemory {
         return entry == null;
     }
 
-    /** Returns false if there is nothing to verify, or another request is being verified. */
-    synchronized boolean tryBeginVerification() {
-        if (isAuthenticated() || verifyingCredentials) return false;
+    /**
+     * Returns a task that authenticates the connection if a request has valid credentials, or null
+     * if another request is being verified. The caller must run it; it may block.
+     */
+    synchronized @Nullable Runnable tryBeginVerification(HttpRequest head) {
+        if (isAuthenticated() || verifyingCredentials) return null;
         verifyingCredentials = true;
-        return true;
+        // On a busy server, the task may not start within the grace period. Only the first is
+        // protected, or a client could stay young by sending requests.
+        boolean first = !verifiedBefore;
+        verifiedBefore = true;
+        if (first) beginServerWork();
+        return () -> verify(head, first);
     }
 
-    synchronized void endVerification() {
-        verifyingCredentials = false;
+    private void verify(HttpRequest head, boolean endsServerWork) {
+        try {
+            CompletableFuture<Boolean> valid;
+            try {
+                valid = server.authenticator().verify(head);
+            } finally {
+                if (endsServerWork) endServerWork();
+            }
+            if (valid.join()) markAuthenticated();
+        } finally {
+            synchronized (this) {
+                verifyingCredentials = false;
+            }
+        }
     }
 
     /**

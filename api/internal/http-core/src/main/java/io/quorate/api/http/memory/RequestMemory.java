@@ -109,19 +109,12 @@ public final class RequestMemory {
      * on another thread, and the request proceeds meanwhile.
      */
     public void authenticate(HttpRequest head) {
-        ServerMemory.Authenticator authenticator = memory.authenticator();
-        if (!authenticator.isEnabled()) {
+        if (!memory.authenticator().isEnabled()) {
             // The body of a watch need never end.
             if (longLived) connection.markAuthenticated();
-        } else if (!login && connection.tryBeginVerification()) {
-            Thread.startVirtualThread(
-                    keepDuring(() -> {
-                        try {
-                            if (authenticator.verify(head)) connection.markAuthenticated();
-                        } finally {
-                            connection.endVerification();
-                        }
-                    }));
+        } else if (!login) {
+            Runnable verification = connection.tryBeginVerification(head);
+            if (verification != null) Thread.startVirtualThread(keepDuring(verification));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.api.http.memory;
 
+import java.util.concurrent.CompletableFuture;
 import io.grpc.MethodDescriptor;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
@@ -98,9 +99,14 @@ public final class ServerMemory {
             return false;
         }
 
-        /** Returns whether the head of a request has valid credentials. May block. */
-        default boolean verify(HttpRequest head) {
-            return false;
+        /**
+         * Verifies the credentials in the head of a request. May compute, but must not wait for
+         * anything that a client controls: the connection cannot be evicted until this returns.
+         *
+         * @return a future with whether they are valid
+         */
+        default CompletableFuture<Boolean> verify(HttpRequest head) {
+            return CompletableFuture.completedFuture(false);
         }
     }
 

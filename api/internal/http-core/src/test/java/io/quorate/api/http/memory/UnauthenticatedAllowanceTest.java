@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.http.HttpRequest;
+import io.grpc.Attributes;
 import io.quorate.api.common.memory.MemoryBudget;
 
 import org.junit.jupiter.api.AfterEach;
@@ -120,6 +122,22 @@ final class UnauthenticatedAllowanceTest {
         assertEquals(
                 List.of(false, true, true, true),
                 clients.stream().map(client -> client.closed).toList());
+    }
+
+    @Test
+    void onlyTheFirstVerificationOfCredentialsProtectsItsConnection() {
+        Client client = new Client();
+        var head = new HttpRequest("POST", "/put", List.of(), Attributes.EMPTY);
+        Runnable first = client.account.tryBeginVerification(head);
+        pass(UnauthenticatedAllowance.CONNECTION_GRACE);
+        allowance.evictOldestOf(this);
+        assertFalse(client.closed);
+
+        first.run();
+        assertNotNull(client.account.tryBeginVerification(head));
+        pass(UnauthenticatedAllowance.CONNECTION_GRACE);
+        allowance.evictOldestOf(this);
+        assertTrue(client.closed);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.concurrent.CompletableFuture;
 import io.grpc.Attributes;
 import io.grpc.Codec;
 import io.grpc.KnownLength;
@@ -184,8 +185,8 @@ final class ServerMemoryTest {
                     }
 
                     @Override
-                    public boolean verify(HttpRequest head) {
-                        return head.header("token").equals("valid");
+                    public CompletableFuture<Boolean> verify(HttpRequest head) {
+                        return CompletableFuture.completedFuture(head.header("token").equals("valid"));
                     }
                 };
         RawHttp2Client client =
