@@ -1,6 +1,5 @@
 package io.quorate.engine.server.network;
 
-import java.util.concurrent.CompletableFuture;
 import io.quorate.api.gateway.GrpcGateway;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.memory.ServerMemory;
@@ -9,6 +8,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.state.StateReader;
 
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Tells the listeners which connections have presented a valid token of the v3 API. The services
@@ -42,8 +42,8 @@ final class TokenAuthenticator implements ServerMemory.Authenticator {
         if (token.isEmpty()) token = GrpcGateway.token(head);
         // A password of the v2 API must not reach the authentication plugins as a token.
         if (token.isEmpty() || token.regionMatches(true, 0, "Basic ", 0, 6)) {
- return CompletableFuture.completedFuture(false);
-}
+            return CompletableFuture.completedFuture(false);
+        }
         return authentication
                 .resolveCaller(token.replaceFirst("^Bearer ", ""))
                 .handle((caller, failure) -> failure == null);

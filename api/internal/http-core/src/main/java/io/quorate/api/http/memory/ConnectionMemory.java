@@ -1,9 +1,9 @@
 package io.quorate.api.http.memory;
 
-import io.quorate.api.http.HttpRequest;
 import io.grpc.Attributes;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.memory.ServerMemory.Priority;
 
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package io.quorate.api.http.memory;
 
-import java.util.concurrent.CompletableFuture;
 import io.grpc.MethodDescriptor;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.concurrent.CompletableFuture;
 import io.grpc.Attributes;
 import io.grpc.Codec;
 import io.grpc.KnownLength;
@@ -35,6 +34,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Tests the limits that apply across connections, with a connections pool of about 900 kB. */
@@ -186,7 +186,8 @@ final class ServerMemoryTest {
 
                     @Override
                     public CompletableFuture<Boolean> verify(HttpRequest head) {
-                        return CompletableFuture.completedFuture(head.header("token").equals("valid"));
+                        return CompletableFuture.completedFuture(
+                                head.header("token").equals("valid"));
                     }
                 };
         RawHttp2Client client =
