@@ -90,7 +90,12 @@ public final class ClientListeners implements AutoCloseable {
             MetricRegistry metrics,
             ServerLifecycle lifecycle,
             MemoryBudget budget) {
-        this.memory = new ServerMemory(budget, new EtcdRequestClassifier());
+        this.memory =
+                new ServerMemory(
+                        budget,
+                        new EtcdRequestClassifier(),
+                        services.tokenAuthenticator(),
+                        System::nanoTime);
         metrics.gauge(
                 "quorate_memory_borrowed_bytes",
                 "The part of the state share that connections have borrowed.",

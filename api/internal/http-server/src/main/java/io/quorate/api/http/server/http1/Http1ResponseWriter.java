@@ -6,6 +6,7 @@ import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.http.memory.BufferCharge;
+import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.SocketSink;
@@ -87,11 +88,11 @@ final class Http1ResponseWriter implements HttpResponseWriter {
             SocketSink sink,
             RequestHead requestHead,
             boolean closeConnection,
-            ServerMemory serverMemory,
+            ConnectionMemory memory,
             RequestMemory requestMemory) {
-        this.serverMemory = serverMemory;
+        this.serverMemory = memory.server();
         this.requestMemory = requestMemory;
-        this.charge = new BufferCharge(serverMemory);
+        this.charge = new BufferCharge(memory);
         this.sink = sink;
         this.requestHead = requestHead;
         this.closeConnection = closeConnection;
