@@ -17,69 +17,49 @@
   </licenses>
 
   <modules>
-    <module>api/proto</module>
-    <module>api/internal/common</module>
-    <module>api/json</module>
-    <module>api/internal/http-core</module>
-    <module>api/internal/tls</module>
-    <module>api/internal/http-client</module>
-    <module>api/internal/http-server</module>
-    <module>api/grpc-gateway</module>
-    <module>api/internal/jersey</module>
     <module>api/client</module>
-    <module>api/internal/dns</module>
+    <module>api/internal/common</module>
+    <module>api/internal/http-server</module>
+    <module>api/internal/net</module>
+    <module>api/json</module>
+    <module>api/proto</module>
+    <module>spi/extension</module>
     <module>spi/plugin</module>
-    <module>spi/storage</module>
-    <module>spi/transport</module>
-    <module>spi/discovery</module>
-    <module>spi/authentication</module>
-    <module>spi/audit</module>
     <module>spi/service</module>
-    <module>spi/admission</module>
-    <module>spi/backup</module>
-    <module>api/internal/metrics</module>
-    <module>engine/services/common</module>
-    <module>engine/raft</module>
-    <module>engine/v2store</module>
-    <module>engine/state</module>
-    <module>engine/etcd-formats</module>
-    <module>engine/auth</module>
-    <module>engine/node</module>
+    <module>spi/storage</module>
+    <module>spi/toolkit</module>
+    <module>spi/transport</module>
     <module>engine/backup</module>
-    <module>engine/services/v3</module>
-    <module>engine/services/http</module>
-    <module>engine/services/console</module>
-    <module>engine/services/v2</module>
+    <module>engine/etcd-formats</module>
+    <module>engine/node</module>
+    <module>engine/raft</module>
     <module>engine/server</module>
+    <module>engine/services/console</module>
     <module>engine/services/host</module>
+    <module>engine/services/v2</module>
+    <module>engine/services/v3</module>
+    <module>engine/state</module>
     <module>engine/tracing</module>
-    <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
-    <module>engine/testing/fixtures</module>
-    <module>backends/memory</module>
     <module>backends/file</module>
-    <module>backends/backup-file</module>
-    <module>backends/xodus-shaded</module>
+    <module>backends/memory</module>
     <module>backends/xodus</module>
+    <module>backends/xodus-shaded</module>
     <module>transports/common</module>
-    <module>transports/tcp</module>
     <module>transports/http2</module>
     <module>transports/rafthttp</module>
-    <module>discovery/static</module>
-    <module>discovery/dns</module>
-    <module>discovery/token</module>
-    <module>engine/services/discovery-registry</module>
-    <module>distribution/programs/etcd</module>
-    <module>distribution/programs/cli-core</module>
-    <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
-    <module>distribution/testing/fuzz</module>
-    <module>distribution/programs/plugin-manager</module>
-    <module>distribution/programs/maven-resolver</module>
-    <module>distribution/programs/tcp-gateway</module>
-    <module>distribution/programs/grpc-proxy</module>
-    <module>distribution/programs/etcdctl</module>
-    <module>distribution/programs/etcdutl</module>
+    <module>transports/tcp</module>
+    <module>discovery</module>
     <module>distribution/packaging/packager</module>
     <module>distribution/packaging/tarball</module>
+    <module>distribution/programs/cli-core</module>
+    <module>distribution/programs/etcd</module>
+    <module>distribution/programs/etcdctl</module>
+    <module>distribution/programs/grpc-proxy</module>
+    <module>distribution/programs/maven-resolver</module>
+    <module>distribution/programs/tcp-gateway</module>
+    <!-- For tests only, but Maven resolves test dependencies in the quick build too. -->
+    <module>spi/tck</module>
+    <module>distribution/testing/fuzz</module>
   </modules>
 
   <!-- All dependency and plugin versions are defined here. -->
@@ -543,84 +523,18 @@
         <version>${slf4j.version}</version>
       </dependency>
       <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-proto</artifactId>
-        <version>${project.version}</version>
+        <groupId>com.tngtech.archunit</groupId>
+        <artifactId>archunit</artifactId>
+        <version>${archunit.version}</version>
       </dependency>
       <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-cli-core</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-plugin-manager</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-packager</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-maven-resolver</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-tcp-gateway</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-grpc-proxy</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-etcdctl</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-etcdutl</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-json</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-dns</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-dns</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-http-core</artifactId>
-        <version>${project.version}</version>
+        <groupId>org.jspecify</groupId>
+        <artifactId>jspecify</artifactId>
+        <version>${jspecify.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-api-client</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-http-client</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-tls</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -630,72 +544,128 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-api-common</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-api-http-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-grpc-gateway</artifactId>
+        <artifactId>quorate-api-json</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-jersey</artifactId>
+        <artifactId>quorate-api-net</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-plugin</artifactId>
+        <artifactId>quorate-api-proto</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-storage</artifactId>
+        <artifactId>quorate-backends-file</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-storage-tck</artifactId>
+        <artifactId>quorate-backends-memory</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-transport</artifactId>
+        <artifactId>quorate-backends-xodus</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-transport-tck</artifactId>
+        <artifactId>quorate-backends-xodus-shaded</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-transports-common</artifactId>
+        <artifactId>quorate-discovery</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-authentication</artifactId>
+        <artifactId>quorate-distribution-cli-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-authentication-tck</artifactId>
+        <artifactId>quorate-distribution-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-discovery</artifactId>
+        <artifactId>quorate-distribution-etcdctl</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-service</artifactId>
+        <artifactId>quorate-distribution-fuzz</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-service-tck</artifactId>
+        <artifactId>quorate-distribution-grpc-proxy</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-distribution-maven-resolver</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-distribution-packager</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-distribution-tcp-gateway</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-etcd-formats</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-history-checker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -705,67 +675,62 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-engine-state</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-engine-tracing</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-audit</artifactId>
+        <artifactId>quorate-engine-v2</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-admission</artifactId>
+        <artifactId>quorate-engine-v3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-admission-tck</artifactId>
+        <artifactId>quorate-spi-extension</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-backup</artifactId>
+        <artifactId>quorate-spi-plugin</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-backup-tck</artifactId>
+        <artifactId>quorate-spi-service</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-backends-backup-file</artifactId>
+        <artifactId>quorate-spi-storage</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-discovery-tck</artifactId>
+        <artifactId>quorate-spi-tck</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-discovery-registry</artifactId>
+        <artifactId>quorate-spi-toolkit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-discovery-token</artifactId>
+        <artifactId>quorate-spi-transport</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-discovery-dns</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-discovery-static</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-transports-tcp</artifactId>
+        <artifactId>quorate-transports-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -780,132 +745,7 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-api-metrics</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-raft</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-state</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-etcd-formats</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-v2store</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-auth</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-services-common</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-node</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-backup</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-simulator</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-fuzz</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-fixtures</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit</artifactId>
-        <version>${archunit.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jspecify</groupId>
-        <artifactId>jspecify</artifactId>
-        <version>${jspecify.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-history-checker</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-v3</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-http</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-console</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-v2</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-engine-server</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-backends-memory</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-backends-file</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-backends-xodus-shaded</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-backends-xodus</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-etcd</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-benchmarks</artifactId>
+        <artifactId>quorate-transports-tcp</artifactId>
         <version>${project.version}</version>
       </dependency>
     </dependencies>
@@ -1150,8 +990,8 @@
   <profiles>
     <profile>
       <!--
-        The modules that distribution/start skips because a running member does not need them: TCKs, checkers, tests and
-        benchmarks.
+        The modules that distribution/start skips because a running member does not need them: optional plugins, checkers,
+        tests and benchmarks.
       -->
       <id>all-modules</id>
       <activation>
@@ -1160,27 +1000,18 @@
         </property>
       </activation>
       <modules>
-        <module>spi/storage-tck</module>
-        <module>spi/admission-tck</module>
-        <module>spi/backup-tck</module>
-        <module>spi/transport-tck</module>
-        <module>spi/discovery-tck</module>
-        <module>backends/encryption</module>
-        <module>spi/authentication-tck</module>
-        <module>distribution/plugins/ldap</module>
-        <module>distribution/plugins/oidc</module>
-        <module>transports/hazelcast</module>
-        <module>spi/service-tck</module>
-        <module>distribution/plugins/registry</module>
-        <module>distribution/plugins/schema</module>
-        <module>distribution/plugins/s3</module>
         <module>engine/testing/history-checker</module>
         <module>engine/testing/simulator</module>
+        <module>backends/backup-s3</module>
+        <module>backends/encryption</module>
+        <module>transports/hazelcast</module>
         <module>distribution/bom</module>
         <module>distribution/embedded</module>
-        <module>distribution/embedded-junit</module>
+        <module>distribution/examples/service-registry</module>
+        <module>distribution/plugins/ldap</module>
+        <module>distribution/plugins/oidc</module>
+        <module>distribution/plugins/schema</module>
         <module>distribution/testing/benchmarks</module>
-        <module>distribution/testing/jmh</module>
         <module>distribution/testing/e2e</module>
       </modules>
     </profile>

@@ -129,7 +129,7 @@ public final class Compatibility {
     private static boolean isTest(Path file) {
         String path = file.toString();
         boolean source = path.matches(".*\\.(java|session|tsv)");
-        boolean test = path.contains("/src/test/") || path.contains("/storage-tck/src/main/");
+        boolean test = path.contains("/src/test/") || path.contains("/spi/storage/tck/");
         return source && test && !path.contains("/target/");
     }
 

@@ -6,25 +6,52 @@
     <groupId>io.quorate</groupId>
     <artifactId>quorate</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
+    <relativePath>../pom.xml</relativePath>
   </parent>
-  <artifactId>quorate-discovery-static</artifactId>
-  <name>Quorate discovery/static</name>
-  <description>Discovery plugin that takes the initial cluster from --initial-cluster.</description>
+  <artifactId>quorate-discovery</artifactId>
+  <name>Quorate discovery</name>
+  <description>The built-in discovery plugins: static configuration, DNS SRV records, and the v3 (token) and v2 (URL) discovery protocols.</description>
 
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-discovery</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-discovery-tck</artifactId>
+      <artifactId>quorate-api-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-common</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-fuzz</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-api-json</artifactId>
   <name>Quorate api/json</name>
-  <description>The JSON mappings of the v3 API, as used by the gateway and by etcdctl.</description>
+  <description>The JSON mappings of the v3 API, and the gRPC gateway that serves them.</description>
 
   <dependencies>
     <dependency>
@@ -20,6 +20,10 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

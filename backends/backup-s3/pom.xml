@@ -6,10 +6,10 @@
     <groupId>io.quorate</groupId>
     <artifactId>quorate</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../../pom.xml</relativePath>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>quorate-plugins-s3</artifactId>
-  <name>Quorate distribution/plugins/s3</name>
+  <artifactId>quorate-backends-backup-s3</artifactId>
+  <name>Quorate backends/backup-s3</name>
   <description>Optional backup store for Amazon S3 and compatible services.</description>
 
   <dependencies>
@@ -19,7 +19,7 @@
     -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-backup</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -91,7 +91,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-backup-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

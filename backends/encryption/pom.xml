@@ -38,7 +38,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-storage-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -59,6 +59,11 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-toolkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-backends-file</artifactId>
   <name>Quorate backends/file</name>
-  <description>The default storage backend: a segmented write-ahead log and an LSM tree, both with checksums.</description>
+  <description>The default storage backend, a segmented write-ahead log and an LSM tree with checksums, and the backup store for directories.</description>
 
   <dependencies>
     <dependency>
@@ -19,7 +19,15 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-storage-tck</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-toolkit</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

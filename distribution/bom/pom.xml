@@ -27,7 +27,12 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-storage-tck</artifactId>
+        <artifactId>quorate-spi-toolkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-spi-tck</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -37,62 +42,12 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-transport-tck</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-authentication</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-authentication-tck</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-discovery</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-discovery-tck</artifactId>
+        <artifactId>quorate-spi-extension</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-spi-service</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-service-tck</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-audit</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-admission</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-admission-tck</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-backup</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-spi-backup-tck</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -123,11 +78,6 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-distribution-embedded</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.quorate</groupId>
-        <artifactId>quorate-distribution-embedded-junit</artifactId>
         <version>${project.version}</version>
       </dependency>
     </dependencies>

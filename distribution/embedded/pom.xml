@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-embedded</artifactId>
   <name>Quorate distribution/embedded</name>
-  <description>Runs a Quorate server or cluster inside the calling JVM.</description>
+  <description>Runs a server or a cluster inside the calling JVM, and injects it into JUnit tests.</description>
 
   <properties>
     <!-- Only the tests use a client. -->
@@ -46,17 +46,27 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-static</artifactId>
+      <artifactId>quorate-discovery</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-client</artifactId>
-      <scope>test</scope>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-core</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -82,6 +92,35 @@
               <prefix>lib</prefix>
               <fileSeparator>/</fileSeparator>
               <pathSeparator>,</pathSeparator>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default</id>
+            <configuration>
+              <excludes>
+                <exclude>**/junit/**</exclude>
+                <exclude>**/*$*</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The extension is tested on the class path, like the tests of most projects. -->
+            <id>class-path</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>**/junit/*IT.java</include>
+              </includes>
+              <useModulePath>false</useModulePath>
             </configuration>
           </execution>
         </executions>

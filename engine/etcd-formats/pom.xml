@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-v2store</artifactId>
+      <artifactId>quorate-engine-state</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -38,10 +38,6 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-state</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

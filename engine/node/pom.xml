@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-node</artifactId>
   <name>Quorate engine/node</name>
-  <description>One cluster member: drives Raft over the storage and transport SPIs and applies committed entries.</description>
+  <description>One cluster member: drives Raft over the storage and transport SPIs, applies committed entries and authenticates users.</description>
 
   <properties>
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
@@ -22,7 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-http-client</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -34,11 +34,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-auth</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-metrics</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -46,7 +42,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-admission</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -57,8 +53,20 @@
       <artifactId>quorate-api-proto</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-crypto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-common</artifactId>
+      <artifactId>quorate-spi-toolkit</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -77,7 +85,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-storage-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -22,15 +22,11 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-http-client</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-tls</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-grpc-gateway</artifactId>
+      <artifactId>quorate-api-json</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -46,14 +42,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-http</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-services-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-engine-node</artifactId>
     </dependency>
     <dependency>
@@ -66,10 +54,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-metrics</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-api-proto</artifactId>
     </dependency>
     <dependency>
@@ -78,19 +62,11 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-discovery</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-audit</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-backup</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-discovery-registry</artifactId>
+      <artifactId>quorate-spi-toolkit</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -104,32 +80,17 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-storage-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-static</artifactId>
+      <artifactId>quorate-discovery</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-dns</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-token</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-discovery-tck</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-dns</artifactId>
+      <artifactId>quorate-api-common</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -151,11 +112,6 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-file</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-backends-backup-file</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

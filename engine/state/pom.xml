@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-engine-state</artifactId>
   <name>Quorate engine/state</name>
-  <description>The replicated state machine: the MVCC key-value store, watches, leases, auth, membership and alarms.</description>
+  <description>The replicated state machine: an MVCC key-value store with watches, leases, auth, membership and alarms, and the v2 store.</description>
 
   <dependencies>
     <dependency>
@@ -20,10 +20,6 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-v2store</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -52,6 +48,11 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-toolkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -20,7 +20,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-services-common</artifactId>
+      <artifactId>quorate-engine-v3</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -8,9 +8,9 @@
     <version>0.1.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>quorate-spi-admission</artifactId>
-  <name>Quorate spi/admission</name>
-  <description>SPI for plugins that accept or reject writes before they are proposed.</description>
+  <artifactId>quorate-spi-extension</artifactId>
+  <name>Quorate spi/extension</name>
+  <description>The admission, audit, authentication, backup and discovery SPIs.</description>
 
   <dependencies>
     <dependency>

@@ -8,9 +8,14 @@
     <version>0.1.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>quorate-spi-storage-tck</artifactId>
-  <name>Quorate spi/storage-tck</name>
-  <description>The technology compatibility kit (TCK) for storage plugins: JUnit contract tests and a fault-injecting disk.</description>
+  <artifactId>quorate-spi-tck</artifactId>
+  <name>Quorate spi/tck</name>
+  <description>The technology compatibility kits (TCKs) that plugins must pass.</description>
+
+  <properties>
+    <!-- The service TCK has the types of an optional module in its signatures. -->
+    <lint.off>,-exports</lint.off>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -22,6 +27,30 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-extension</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-toolkit</artifactId>
+    </dependency>
+    <!-- Only service plugins need it, with gRPC and the Jakarta APIs, and they declare it themselves. -->
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-service</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <!-- Runs the TCK against deliberately defective plugins. -->
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-tls</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

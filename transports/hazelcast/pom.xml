@@ -41,7 +41,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-transport-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-tls</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -35,7 +35,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-transport-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

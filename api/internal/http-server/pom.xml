@@ -15,17 +15,13 @@
   <properties>
     <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->
     <!-- The tests use SelfSignedCertificates, and Surefire puts Bouncy Castle on the class path. -->
-    <test.jvm.args>--add-reads io.quorate.api.tls=ALL-UNNAMED --add-modules java.net.http --add-reads io.quorate.api.http.server=com.google.common,io.helidon.webserver.grpc,io.helidon.webserver.http2,java.net.http</test.jvm.args>
+    <test.jvm.args>--add-reads io.quorate.api.net=ALL-UNNAMED --add-modules java.net.http --add-reads io.quorate.api.http.server=com.google.common,io.helidon.webserver.grpc,io.helidon.webserver.http2,java.net.http</test.jvm.args>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-http-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-tls</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

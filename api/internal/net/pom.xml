@@ -8,9 +8,9 @@
     <version>0.1.0-SNAPSHOT</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
-  <artifactId>quorate-api-http-core</artifactId>
-  <name>Quorate api/internal/http-core</name>
-  <description>HTTP request and response types, and an I/O-free implementation of HTTP/2, HPACK and gRPC for clients and servers.</description>
+  <artifactId>quorate-api-net</artifactId>
+  <name>Quorate api/internal/net</name>
+  <description>HTTP/2, gRPC and TLS for servers and clients, the HTTP server API, and an HTTP/1.1 client.</description>
 
   <dependencies>
     <dependency>
@@ -20,6 +20,16 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
+    <!-- Modules that use HttpClient declare it themselves; the Java client does not need it. -->
+    <dependency>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -8,8 +8,8 @@
     <version>0.1.0-SNAPSHOT</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
-  <artifactId>quorate-plugin-registry</artifactId>
-  <name>Quorate distribution/plugins/registry</name>
+  <artifactId>quorate-example-service-registry</artifactId>
+  <name>Quorate distribution/examples/service-registry</name>
   <description>Optional service plugin: a service registry over gRPC and REST.</description>
 
   <properties>
@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-service-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

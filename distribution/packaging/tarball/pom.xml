@@ -28,10 +28,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-distribution-etcdutl</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-packager</artifactId>
     </dependency>
     <dependency>

@@ -16,7 +16,7 @@
     <!-- The server provides it; the plugin must not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-authentication</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
       <scope>provided</scope>
     </dependency>
     <!-- The LDAP SDK is an automatic module, which would read both the server's copy and a bundled one. -->
@@ -31,7 +31,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-authentication-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

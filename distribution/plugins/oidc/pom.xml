@@ -21,7 +21,7 @@
     <!-- The server provides both; the plugin does not bundle them. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-authentication</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -35,7 +35,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-authentication-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

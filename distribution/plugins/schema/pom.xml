@@ -16,7 +16,7 @@
     <!-- The server provides both; the plugin must not bundle them. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-admission</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -34,7 +34,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-admission-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

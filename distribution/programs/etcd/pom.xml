@@ -10,7 +10,7 @@
   </parent>
   <artifactId>quorate-distribution-etcd</artifactId>
   <name>Quorate distribution/programs/etcd</name>
-  <description>The etcd executable: parses flags, environment variables and the configuration file, and starts the server.</description>
+  <description>bin/etcd, which configures and runs the server and manages its plugins, and bin/etcdutl, the offline tool for snapshots and data directories.</description>
 
   <properties>
     <!-- The commit hash for the version output: -Dgit.sha=... -->
@@ -32,10 +32,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-distribution-plugin-manager</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
@@ -49,6 +45,10 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>jul-to-slf4j</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-etcd-formats</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -72,11 +72,6 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-backends-backup-file</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-backends-xodus</artifactId>
       <scope>runtime</scope>
       <exclusions>
@@ -94,17 +89,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-token</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-dns</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-static</artifactId>
+      <artifactId>quorate-discovery</artifactId>
       <scope>runtime</scope>
     </dependency>
     <dependency>
@@ -125,6 +110,12 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-backends-encryption</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

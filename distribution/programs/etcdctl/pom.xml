@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-http-client</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -27,15 +27,15 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-dns</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-json</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-tls</artifactId>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-http-client</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-dns</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -31,19 +31,15 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-cli-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-metrics</artifactId>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-dns</artifactId>
+      <artifactId>quorate-api-common</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -69,7 +65,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-fixtures</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -19,15 +19,15 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-dns</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-tls</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-dns</artifactId>
+      <artifactId>quorate-api-common</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

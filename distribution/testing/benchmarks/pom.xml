@@ -10,7 +10,12 @@
   </parent>
   <artifactId>quorate-distribution-benchmarks</artifactId>
   <name>Quorate distribution/testing/benchmarks</name>
-  <description>Load generator that benchmarks server processes and compares them with etcd.</description>
+  <description>Load generator that benchmarks server processes and compares them with etcd, and JMH microbenchmarks.</description>
+
+  <properties>
+    <!-- Warnings in the code that JMH generates. -->
+    <lint.off>,-this-escape,-rawtypes,-unchecked,-static,-cast</lint.off>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -23,11 +28,35 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-http-core</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.openjdk.jmh</groupId>
+      <artifactId>jmh-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-state</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-engine-node</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-backends-file</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-backends-memory</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-toolkit</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -39,7 +68,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Copies the dependencies that `run` puts on the module path. -->
+        <!-- Copies the dependencies that `run` puts on the class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -55,6 +84,19 @@
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <annotationProcessorPaths>
+            <path>
+              <groupId>org.openjdk.jmh</groupId>
+              <artifactId>jmh-generator-annprocess</artifactId>
+              <version>${jmh.version}</version>
+            </path>
+          </annotationProcessorPaths>
+        </configuration>
       </plugin>
     </plugins>
   </build>

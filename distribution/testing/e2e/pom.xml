@@ -47,33 +47,7 @@
     <dependency>
       <!-- Build order only: the example plugin is built with the TCK. -->
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-storage-tck</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-discovery-tck</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-admission-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>
@@ -87,19 +61,6 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-plugin-schema</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-transport-tck</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>
@@ -149,7 +110,7 @@
     <dependency>
       <!-- An S3 server. Tests also install the plugin. -->
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-plugins-s3</artifactId>
+      <artifactId>quorate-backends-backup-s3</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
@@ -177,7 +138,7 @@
     <dependency>
       <!-- Build order only: tests install this plugin. -->
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-plugin-registry</artifactId>
+      <artifactId>quorate-example-service-registry</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>
@@ -209,7 +170,7 @@
     <dependency>
       <!-- The fake name server. -->
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-dns</artifactId>
+      <artifactId>quorate-api-common</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -279,7 +240,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-distribution-embedded-junit</artifactId>
+      <artifactId>quorate-distribution-embedded</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>
@@ -293,19 +254,6 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-distribution-benchmarks</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-distribution-jmh</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

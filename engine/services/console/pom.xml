@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-services-common</artifactId>
+      <artifactId>quorate-engine-v3</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -49,7 +49,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-fixtures</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -19,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-services-common</artifactId>
+      <artifactId>quorate-engine-v3</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -79,7 +79,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-discovery-static</artifactId>
+      <artifactId>quorate-discovery</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

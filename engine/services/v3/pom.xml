@@ -10,13 +10,13 @@
   </parent>
   <artifactId>quorate-engine-v3</artifactId>
   <name>Quorate engine/services/v3</name>
-  <description>The gRPC services of the etcd v3 API.</description>
+  <description>The gRPC services of the etcd v3 API, the plain HTTP endpoints, and the request handling that all APIs share.</description>
 
   <properties>
     <!-- Most other modules wait for these tests, so they run in two JVMs. -->
     <forkCount>2</forkCount>
-    <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs. -->
-    <test.jvm.args>--add-reads io.quorate.engine.service.v3=com.google.common</test.jvm.args>
+    <!-- The futures of grpc-java's generated stubs are Guava's; only tests call such stubs, or use an HTTP client. -->
+    <test.jvm.args>--add-modules java.net.http --add-reads io.quorate.engine.service=com.google.common,java.net.http</test.jvm.args>
   </properties>
 
   <dependencies>
@@ -26,11 +26,7 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-metrics</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-services-common</artifactId>
+      <artifactId>quorate-api-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -42,20 +38,23 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-http-core</artifactId>
+      <artifactId>quorate-api-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-common</artifactId>
+      <artifactId>quorate-spi-service</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-api-grpc-gateway</artifactId>
-      <scope>test</scope>
+      <artifactId>quorate-spi-extension</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-api-http-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-api-json</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -75,8 +74,35 @@
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-engine-fixtures</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-distribution-fuzz</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--add-modules</arg>
+                <arg>java.net.http</arg>
+                <arg>--add-reads</arg>
+                <arg>io.quorate.engine.service=java.net.http</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

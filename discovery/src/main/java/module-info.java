@@ -1,11 +1,22 @@
 import org.jspecify.annotations.NullMarked;
 
-/** Discovery plugin that takes the initial cluster from the configuration. */
+/**
+ * The built-in discovery plugins: static configuration, DNS SRV records, and the v3 (token) and v2
+ * (URL) discovery protocols.
+ */
 @NullMarked
-module io.quorate.discovery.fixed {
+module io.quorate.discovery {
     requires static transitive org.jspecify;
-    requires io.quorate.spi.discovery;
+    requires io.quorate.spi.extension;
+    requires io.quorate.api.common;
+    requires io.quorate.api.client;
+    requires io.quorate.api.net;
+    // For HttpClient.
+    requires org.apache.httpcomponents.core5.httpcore5;
 
     provides io.quorate.spi.discovery.DiscoveryProvider with
-            io.quorate.discovery.fixed.StaticDiscoveryProvider;
+            io.quorate.discovery.fixed.StaticDiscoveryProvider,
+            io.quorate.discovery.dns.DnsDiscoveryProvider,
+            io.quorate.discovery.token.TokenDiscoveryProvider,
+            io.quorate.discovery.token.UrlDiscoveryProvider;
 }

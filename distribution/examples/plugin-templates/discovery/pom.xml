@@ -13,12 +13,12 @@
     <!-- The server provides the SPI; the plugin must not bundle it. -->
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-discovery</artifactId>
+      <artifactId>quorate-spi-extension</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-spi-discovery-tck</artifactId>
+      <artifactId>quorate-spi-tck</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

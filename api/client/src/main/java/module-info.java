@@ -5,9 +5,8 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.api.client {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.proto;
-    requires transitive io.quorate.api.http;
+    requires transitive io.quorate.api.net;
     requires io.quorate.api.common;
-    requires io.quorate.api.tls;
 
     exports io.quorate.api.client;
     exports io.quorate.api.client.connection;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.plugin.s3 {
     requires static transitive org.jspecify;
-    requires io.quorate.spi.backup;
+    requires io.quorate.spi.extension;
     requires software.amazon.awssdk.auth;
     requires software.amazon.awssdk.awscore;
     requires software.amazon.awssdk.core;

@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.backend.memory {
     requires static transitive org.jspecify;
     requires io.quorate.spi.storage;
+    requires io.quorate.spi.toolkit;
 
     provides io.quorate.spi.storage.StorageProvider with
             io.quorate.backend.memory.MemoryStorageProvider;

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** Runs a server or a cluster inside the calling JVM. */
+/** Runs a server or a cluster inside the calling JVM, and injects it into JUnit tests. */
 @NullMarked
 module io.quorate.embedded {
     requires static transitive org.jspecify;
@@ -12,9 +12,12 @@ module io.quorate.embedded {
     // These are nested in the jar, and are dependencies only while this module is being built.
     requires static io.quorate.backend.file;
     requires static io.quorate.backend.memory;
-    requires static io.quorate.discovery.fixed;
+    requires static io.quorate.discovery;
     requires static io.quorate.engine.server;
     requires static io.quorate.transport.tcp;
+    // Only for EmbeddedExtension, whose users require JUnit themselves.
+    requires static org.junit.jupiter.api;
 
     exports io.quorate.embedded;
+    exports io.quorate.embedded.junit;
 }

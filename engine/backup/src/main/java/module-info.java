@@ -5,7 +5,8 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.engine.backup {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;
-    requires transitive io.quorate.spi.backup;
+    requires io.quorate.spi.toolkit;
+    requires transitive io.quorate.spi.extension;
     requires org.lz4.java;
 
     exports io.quorate.engine.backup.capture;

@@ -6,9 +6,8 @@ module io.quorate.engine.formats {
     requires static transitive org.jspecify;
     requires io.quorate.api.proto;
     requires io.quorate.api.common;
-    requires transitive io.quorate.engine.v2store;
-    requires io.quorate.spi.storage;
     requires transitive io.quorate.engine.state;
+    requires io.quorate.spi.storage;
 
     exports io.quorate.engine.formats.bbolt;
     exports io.quorate.engine.formats.datadir;

@@ -1,8 +1,8 @@
 import org.jspecify.annotations.NullMarked;
 
 /**
- * One cluster member: drives Raft over the storage and transport SPIs and applies committed
- * entries.
+ * One cluster member: drives Raft over the storage and transport SPIs, applies committed entries
+ * and authenticates users.
  */
 @NullMarked
 module io.quorate.engine.node {
@@ -10,14 +10,17 @@ module io.quorate.engine.node {
     requires transitive com.google.protobuf;
     requires transitive io.quorate.engine.raft;
     requires transitive io.quorate.engine.state;
-    requires transitive io.quorate.engine.auth;
-    requires transitive io.quorate.api.metrics;
-    requires transitive io.quorate.spi.admission;
-    requires transitive io.quorate.spi.storage;
-    requires transitive io.quorate.spi.transport;
-    requires transitive io.quorate.api.http.client;
-    requires io.quorate.api.proto;
     requires transitive io.quorate.api.common;
+    requires transitive io.quorate.spi.extension;
+    requires transitive io.quorate.spi.storage;
+    requires transitive io.quorate.spi.toolkit;
+    requires transitive io.quorate.spi.transport;
+    requires transitive io.quorate.api.net;
+    requires io.quorate.api.proto;
+    requires spring.security.crypto;
+    requires com.nimbusds.jose.jwt;
+    // For HttpClient.
+    requires org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.engine.node;
     exports io.quorate.engine.node.admission;
@@ -35,4 +38,5 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node.settings;
     exports io.quorate.engine.node.snapshot;
     exports io.quorate.engine.node.storage;
+    exports io.quorate.engine.auth;
 }

@@ -6,27 +6,22 @@ module io.quorate.engine.server {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
+    requires io.quorate.spi.toolkit;
     requires transitive io.quorate.engine.backup;
     requires transitive io.quorate.api.http.server;
-    requires transitive io.quorate.api.tls;
+    requires transitive io.quorate.api.net;
     // JDK modules that plugins may use, although the server itself does not.
     requires java.sql;
     requires jdk.net;
     requires jdk.unsupported;
-    requires io.quorate.api.gateway;
-    requires io.quorate.api.http;
-    requires io.quorate.api.http.client;
+    requires io.quorate.api.json;
     requires transitive io.quorate.api.common;
-    requires transitive io.quorate.engine.service.discovery;
     requires io.quorate.engine.formats;
-    requires io.quorate.engine.service.v3;
-    requires io.quorate.api.metrics;
     requires io.quorate.api.proto;
-    requires io.quorate.engine.service.http;
-    requires transitive io.quorate.spi.backup;
-    requires transitive io.quorate.spi.discovery;
+    requires transitive io.quorate.spi.extension;
     // For SelfSignedCertificates.
     requires org.bouncycastle.pkix;
+    requires io.helidon.http;
 
     exports io.quorate.engine.server;
     exports io.quorate.engine.server.config;
@@ -34,6 +29,7 @@ module io.quorate.engine.server {
     exports io.quorate.engine.server.plugin;
     exports io.quorate.engine.server.process;
     exports io.quorate.engine.server.storage;
+    exports io.quorate.engine.service.discovery;
 
     uses io.quorate.engine.service.extension.HttpExtension;
     uses io.quorate.engine.service.extension.ServiceHost;

@@ -2,12 +2,11 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The replicated state machine: an MVCC key-value store with watches, leases, auth, membership and
- * alarms.
+ * alarms, and the v2 store.
  */
 @NullMarked
 module io.quorate.engine.state {
     requires static transitive org.jspecify;
-    requires transitive io.quorate.engine.v2store;
     requires transitive io.quorate.api.proto;
     requires transitive io.quorate.api.common;
     requires transitive io.quorate.spi.storage;
@@ -23,4 +22,5 @@ module io.quorate.engine.state {
     exports io.quorate.engine.state.mvcc;
     exports io.quorate.engine.state.schema;
     exports io.quorate.engine.state.watch;
+    exports io.quorate.engine.v2store;
 }

@@ -1,10 +1,14 @@
 import org.jspecify.annotations.NullMarked;
 
-/** The admission SPI: plugins that accept or reject writes before they are proposed. */
+/** The admission, audit, authentication, backup and discovery SPIs. */
 @NullMarked
-module io.quorate.spi.admission {
+module io.quorate.spi.extension {
     requires static transitive org.jspecify;
     requires transitive io.quorate.spi.plugin;
 
     exports io.quorate.spi.admission;
+    exports io.quorate.spi.audit;
+    exports io.quorate.spi.authentication;
+    exports io.quorate.spi.backup;
+    exports io.quorate.spi.discovery;
 }

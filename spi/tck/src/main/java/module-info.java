@@ -1,13 +1,25 @@
 import org.jspecify.annotations.NullMarked;
 
-/** The technology compatibility kit (TCK) that every storage plugin must pass. */
+/** The technology compatibility kits (TCKs) that plugins must pass. */
 @NullMarked
-module io.quorate.spi.storage.tck {
+module io.quorate.spi.tck {
     requires static transitive org.jspecify;
     requires transitive io.quorate.spi.storage;
+    requires io.quorate.spi.toolkit;
     requires transitive org.junit.jupiter.api;
     requires transitive org.junit.jupiter.params;
     requires org.opentest4j;
+    requires transitive io.quorate.spi.transport;
+    requires transitive io.quorate.spi.extension;
+    requires java.logging;
+    // Only service plugins need it, and they require it themselves.
+    requires static io.quorate.spi.service;
 
     exports io.quorate.spi.storage.tck;
+    exports io.quorate.spi.transport.tck;
+    exports io.quorate.spi.discovery.tck;
+    exports io.quorate.spi.admission.tck;
+    exports io.quorate.spi.authentication.tck;
+    exports io.quorate.spi.backup.tck;
+    exports io.quorate.spi.service.tck;
 }

@@ -9,7 +9,7 @@ module io.quorate.transport.common {
     requires static transitive org.jspecify;
     requires transitive io.quorate.api.common;
     requires transitive io.quorate.spi.transport;
-    requires io.quorate.api.tls;
+    requires io.quorate.api.net;
 
     exports io.quorate.transport.common;
     exports io.quorate.transport.common.framed;

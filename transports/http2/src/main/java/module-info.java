@@ -4,7 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.transport.http {
     requires static transitive org.jspecify;
-    requires io.quorate.api.http;
+    requires io.quorate.api.net;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;
 

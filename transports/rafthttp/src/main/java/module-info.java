@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.transport.rafthttp {
     requires static transitive org.jspecify;
     requires com.google.protobuf;
-    requires io.quorate.api.tls;
+    requires io.quorate.api.net;
     requires io.quorate.spi.transport;
     requires io.quorate.transport.common;
     requires org.apache.httpcomponents.core5.httpcore5;

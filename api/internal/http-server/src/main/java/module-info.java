@@ -5,9 +5,8 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.api.http.server {
     requires static transitive org.jspecify;
     requires transitive io.helidon.webserver;
-    requires transitive io.quorate.api.http;
+    requires transitive io.quorate.api.net;
     requires transitive io.quorate.api.common;
-    requires transitive io.quorate.api.tls;
     requires io.helidon.common.concurrency.limits;
     requires io.helidon.common.context;
     requires io.helidon.common.socket;

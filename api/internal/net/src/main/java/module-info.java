@@ -1,11 +1,18 @@
 import org.jspecify.annotations.NullMarked;
 
-/** The HTTP server API, and an I/O-free implementation of HTTP/2, HPACK and gRPC. */
+/** HTTP/2, gRPC and TLS for servers and clients, the HTTP server API, and an HTTP/1.1 client. */
 @NullMarked
-module io.quorate.api.http {
+module io.quorate.api.net {
     requires static transitive org.jspecify;
     requires transitive io.grpc;
     requires transitive io.quorate.api.common;
+    requires java.naming;
+    // Modules that call SelfSignedCertificates must require Bouncy Castle themselves; etcdctl and
+    // the gateway start faster without it.
+    requires static org.bouncycastle.pkix;
+    requires static org.bouncycastle.provider;
+    // Likewise, modules that use HttpClient must require HttpCore.
+    requires static org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.api.http;
     exports io.quorate.api.http.grpc.client;
@@ -14,4 +21,8 @@ module io.quorate.api.http {
     exports io.quorate.api.http.http2;
     exports io.quorate.api.http.http2.frame;
     exports io.quorate.api.http.memory;
+    exports io.quorate.api.tls;
+    exports io.quorate.api.tls.pem;
+    exports io.quorate.api.tls.x509;
+    exports io.quorate.api.http.client;
 }

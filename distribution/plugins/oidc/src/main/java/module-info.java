@@ -5,7 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.plugin.oidc {
     requires static transitive org.jspecify;
     requires com.nimbusds.jose.jwt;
-    requires io.quorate.spi.authentication;
+    requires io.quorate.spi.extension;
 
     provides io.quorate.spi.authentication.AuthenticationProvider with
             io.quorate.plugin.oidc.OidcAuthenticationProvider;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.plugin.schema {
     requires static org.jspecify;
     requires com.networknt.schema;
-    requires io.quorate.spi.admission;
+    requires io.quorate.spi.extension;
     requires tools.jackson.databind;
 
     provides io.quorate.spi.admission.AdmissionProvider with

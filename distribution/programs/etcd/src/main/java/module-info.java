@@ -1,8 +1,8 @@
 import org.jspecify.annotations.NullMarked;
 
 /**
- * {@code bin/etcd}: builds the server configuration from flags, environment variables and YAML, and
- * runs the server.
+ * {@code bin/etcd}, which configures and runs the server and manages its plugins, and {@code
+ * bin/etcdutl}, the offline tool for snapshots and data directories.
  */
 @NullMarked
 module io.quorate.etcd {
@@ -13,12 +13,13 @@ module io.quorate.etcd {
     requires io.quorate.api.common;
     requires io.quorate.cli;
     requires io.quorate.engine.server;
-    requires io.quorate.plugins;
     requires io.quorate.proxy;
     requires java.logging;
     requires jul.to.slf4j;
     requires org.slf4j;
     requires org.snakeyaml.engine;
+    requires io.quorate.engine.formats;
+    requires java.net.http;
 
     // The log manager instantiates our configuration class by name.
     exports io.quorate.etcd.logging to

@@ -5,9 +5,10 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.etcdctl {
     requires static transitive org.jspecify;
     requires io.quorate.api.client;
-    requires io.quorate.api.dns;
-    requires io.quorate.api.http.client;
+    requires io.quorate.api.common;
+    requires io.quorate.api.net;
     requires io.quorate.api.json;
-    requires io.quorate.api.tls;
     requires io.quorate.cli;
+    // For HttpClient.
+    requires org.apache.httpcomponents.core5.httpcore5;
 }

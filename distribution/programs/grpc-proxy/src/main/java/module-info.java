@@ -10,12 +10,12 @@ module io.quorate.proxy {
     requires transitive io.quorate.api.client;
     requires transitive io.quorate.api.http.server;
     requires transitive io.quorate.cli;
-    requires io.quorate.api.dns;
-    requires io.quorate.api.http.client;
     requires io.quorate.api.common;
-    requires io.quorate.api.metrics;
+    requires io.quorate.api.net;
     // Required by SelfSignedCertificates.
     requires org.bouncycastle.pkix;
+    // For HttpClient.
+    requires org.apache.httpcomponents.core5.httpcore5;
 
     exports io.quorate.proxy;
 }

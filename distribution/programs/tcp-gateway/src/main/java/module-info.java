@@ -4,8 +4,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.gateway {
     requires static transitive org.jspecify;
-    requires io.quorate.api.dns;
-    requires io.quorate.api.tls;
+    requires io.quorate.api.common;
+    requires io.quorate.api.net;
     requires io.quorate.cli;
     requires jdk.net;
 }

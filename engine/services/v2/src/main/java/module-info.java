@@ -5,16 +5,18 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.engine.service.v2 {
     requires static transitive org.jspecify;
-    requires transitive io.quorate.api.http;
+    requires transitive io.quorate.api.net;
     requires transitive io.quorate.engine.service;
     requires transitive io.quorate.engine.node;
-    requires transitive io.quorate.api.jersey;
     requires io.quorate.api.common;
+    requires transitive jakarta.inject;
+    requires transitive jakarta.ws.rs;
+    requires org.glassfish.jersey.core.common;
+    requires org.glassfish.jersey.core.server;
+    requires org.glassfish.jersey.inject.hk2;
 
+    exports io.quorate.api.jersey;
     exports io.quorate.engine.service.v2;
-
-    provides io.quorate.engine.service.extension.HttpExtension with
-            io.quorate.engine.service.v2.V2Extension;
 
     // Jersey instantiates and calls the resources and filters by reflection.
     opens io.quorate.engine.service.v2 to
@@ -52,4 +54,7 @@ module io.quorate.engine.service.v2 {
             org.glassfish.jersey.core.common,
             org.glassfish.jersey.core.server,
             org.glassfish.jersey.inject.hk2;
+
+    provides io.quorate.engine.service.extension.HttpExtension with
+            io.quorate.engine.service.v2.V2Extension;
 }

@@ -8,6 +8,7 @@ import org.jspecify.annotations.NullMarked;
 module io.quorate.engine.simulator {
     requires static transitive org.jspecify;
     requires transitive io.quorate.engine.node;
+    requires io.quorate.spi.toolkit;
     requires io.quorate.engine.checker;
     requires java.logging;
 

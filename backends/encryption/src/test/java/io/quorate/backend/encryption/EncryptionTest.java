@@ -13,7 +13,6 @@ import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
@@ -25,6 +24,7 @@ import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.StorageDecoratorContract;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,6 +1,5 @@
 package io.quorate.backend.memory;
 
-import io.quorate.spi.storage.ByteTree;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -9,6 +8,7 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ByteTree;
 
 import org.jspecify.annotations.Nullable;
 

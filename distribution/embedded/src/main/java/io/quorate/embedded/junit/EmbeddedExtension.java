@@ -27,6 +27,7 @@ import java.util.function.Supplier;
  * <p>Runs on JUnit 5.11 and later. JUnit 5.11 resolves constructor parameters in the scope of the
  * class, so there an instance injected into a constructor is shared by all tests of the class too.
  */
+@SuppressWarnings("exports") // JUnit is an optional dependency.
 public final class EmbeddedExtension
         implements ParameterResolver, AfterEachCallback, AfterAllCallback {
     private static final Namespace NAMESPACE = Namespace.create(EmbeddedExtension.class);

@@ -16,7 +16,6 @@ final class InstallationAssembler {
     private static final Map<String, String> SCRIPTS_BY_MODULE =
             Map.of(
                     "distribution/etcdctl", "bin/etcdctl",
-                    "distribution/etcdutl", "bin/etcdutl",
                     "distribution/packager", "bin/quorate-pack");
 
     private final Recipe recipe;

@@ -17,12 +17,12 @@ import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.auth.AuthenticationPlugins;
-import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.service.v3.config.ServiceSettings;
 import io.quorate.engine.state.command.Command;
+import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

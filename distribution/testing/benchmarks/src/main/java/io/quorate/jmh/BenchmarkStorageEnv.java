@@ -2,9 +2,9 @@ package io.quorate.jmh;
 
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.nio.file.Path;
 import java.util.Map;

@@ -19,9 +19,9 @@ import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.mvcc.RevisionPins.Pin;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

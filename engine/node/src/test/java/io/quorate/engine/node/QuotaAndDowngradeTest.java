@@ -17,8 +17,8 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
 import io.quorate.engine.state.model.EtcdError;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

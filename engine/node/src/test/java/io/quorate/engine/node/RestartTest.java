@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
@@ -19,6 +18,7 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,13 +1,13 @@
 package io.quorate.engine.node;
 
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -22,10 +22,10 @@ import io.quorate.engine.state.watch.WatchEvent;
 import io.quorate.engine.state.watch.WatchMessage;
 import io.quorate.engine.state.watch.WatchQuery;
 import io.quorate.engine.state.watch.WatchStream;
-import io.quorate.spi.storage.ForwardingRaftLog;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.toolkit.ForwardingRaftLog;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

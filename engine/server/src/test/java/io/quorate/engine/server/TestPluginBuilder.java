@@ -128,7 +128,7 @@ public final class TestPluginBuilder {
                 "module com.%s { requires %s; %s }"
                         .formatted(
                                 name,
-                                spiPackage,
+                                spiModule(),
                                 declaresProvides
                                         ? "provides %s.%s with com.%s.Provider;"
                                                 .formatted(spiPackage, providerInterface, name)
@@ -139,6 +139,11 @@ public final class TestPluginBuilder {
         Files.createDirectories(pluginsDir.resolve(name));
         createJar(classesDir, pluginsDir.resolve(name).resolve(name + ".jar"));
         deleteRecursively(buildDir);
+    }
+
+    private String spiModule() {
+        boolean hasOwnModule = spiPackage.equals(STORAGE_SPI) || spiPackage.equals(TRANSPORT_SPI);
+        return hasOwnModule ? spiPackage : "io.quorate.spi.extension";
     }
 
     private String providerSource(String name) {

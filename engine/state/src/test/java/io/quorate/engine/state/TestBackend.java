@@ -4,11 +4,11 @@ import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.nio.file.Path;
 import java.util.Map;

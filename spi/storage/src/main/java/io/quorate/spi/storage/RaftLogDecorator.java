@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The base class of the log that a {@link StorageDecorator} returns. It forwards the methods that
  * carry no entries, and leaves {@link #append} and {@link #read} to the subclass.
  *
- * <p>Unlike {@link ForwardingRaftLog}, it never forwards a method that carries data, including one
+ * <p>Unlike {@code ForwardingRaftLog}, it never forwards a method that carries data, including one
  * that a later version adds to {@link RaftLog}. Such a method keeps its default implementation,
  * which calls the decorated methods, so data cannot bypass a decorator that was built for an
  * earlier version.

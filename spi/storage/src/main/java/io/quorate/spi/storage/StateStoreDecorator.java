@@ -7,7 +7,7 @@ import io.quorate.spi.plugin.Stable;
  * methods that carry no records, and leaves {@link #commit}, {@link #view} and {@link
  * #beginInstall} to the subclass.
  *
- * <p>Unlike {@link ForwardingStateStore}, it never forwards a method that carries data, including
+ * <p>Unlike {@code ForwardingStateStore}, it never forwards a method that carries data, including
  * one that a later version adds to {@link StateStore}. Such a method keeps its default
  * implementation, which calls the decorated methods, so data cannot bypass a decorator that was
  * built for an earlier version.

@@ -20,7 +20,7 @@ class DecoratorMetadataFuzzTest {
     void metadata(byte[] input) throws IOException {
         String text = SmallFiles.withChecksum(new String(input, StandardCharsets.UTF_8));
         Path file = Files.writeString(directory.resolve(DecoratorMetadata.FILE_NAME), text);
-        FileIo io = new NioFileIo();
+        FileIo io = new SmallFileIo();
         DecoratorMetadata.write(io, directory, DecoratorMetadata.find(io, directory).orElseThrow());
         assertEquals(text, Files.readString(file));
     }

@@ -30,7 +30,7 @@ class FormatMarkerFuzzTest {
         String text = new String(input, ISO_8859_1) + "crc=%x\n".formatted(crc.getValue());
         Files.writeString(directory.resolve("STAMP"), text, ISO_8859_1);
         var marker = new FormatMarker("file", StorageProvider.Part.LOG, 2);
-        int format = marker.verifyOrCreate(new NioFileIo(), directory);
+        int format = marker.verifyOrCreate(new SmallFileIo(), directory);
         assertTrue(format == 1 || format == 2, text);
     }
 

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 class FormatMarkerTest {
-    private final FileIo io = new NioFileIo();
+    private final FileIo io = new SmallFileIo();
 
     @TempDir Path directory;
 

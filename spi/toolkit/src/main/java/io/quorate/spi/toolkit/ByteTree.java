@@ -1,4 +1,4 @@
-package io.quorate.spi.storage;
+package io.quorate.spi.toolkit;
 
 import io.quorate.spi.plugin.Experimental;
 

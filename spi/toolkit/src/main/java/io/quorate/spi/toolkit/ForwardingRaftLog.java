@@ -1,6 +1,11 @@
-package io.quorate.spi.storage;
+package io.quorate.spi.toolkit;
 
 import io.quorate.spi.plugin.Stable;
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogEntry;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.RaftLogDecorator;
 
 import org.jspecify.annotations.Nullable;
 

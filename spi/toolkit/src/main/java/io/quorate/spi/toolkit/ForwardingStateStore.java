@@ -1,6 +1,12 @@
-package io.quorate.spi.storage;
+package io.quorate.spi.toolkit;
 
 import io.quorate.spi.plugin.Stable;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.storage.SnapshotInstaller;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStoreDecorator;
+import io.quorate.spi.storage.WriteBatch;
 
 import java.util.concurrent.CompletableFuture;
 

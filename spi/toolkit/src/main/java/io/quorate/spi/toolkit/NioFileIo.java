@@ -1,4 +1,8 @@
-package io.quorate.spi.storage;
+package io.quorate.spi.toolkit;
+
+import io.quorate.spi.storage.FileIo;
+import io.quorate.spi.storage.IoThread;
+import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 

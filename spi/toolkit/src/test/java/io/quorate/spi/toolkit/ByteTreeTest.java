@@ -1,4 +1,4 @@
-package io.quorate.spi.storage;
+package io.quorate.spi.toolkit;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,7 +1,15 @@
-package io.quorate.spi.storage;
+package io.quorate.spi.toolkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.spi.storage.HardState;
+import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
+import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.RaftLogDecorator;
+import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.StateStoreDecorator;
 
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package io.quorate.backend.file.lsm;
 
-import io.quorate.spi.storage.ByteTree;
+import io.quorate.spi.toolkit.ByteTree;
 
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.quorate.backend.file.lsm;
 
-import io.quorate.spi.storage.ByteTree;
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.toolkit.ByteTree;
 
 import org.jspecify.annotations.Nullable;
 

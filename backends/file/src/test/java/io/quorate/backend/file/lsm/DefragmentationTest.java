@@ -10,12 +10,12 @@ import io.quorate.backend.file.FileStorageProvider;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -13,13 +13,13 @@ import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

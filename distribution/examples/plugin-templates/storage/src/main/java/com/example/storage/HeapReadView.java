@@ -1,11 +1,11 @@
 package com.example.storage;
 
-import io.quorate.spi.storage.ByteTree;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.toolkit.ByteTree;
 
 /** A read view of one {@link HeapState}. Thread-safe. */
 final class HeapReadView implements ReadView {

@@ -1,12 +1,12 @@
 package com.example.storage;
 
-import io.quorate.spi.storage.ByteTree;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.WriteBatch.Clear;
 import io.quorate.spi.storage.WriteBatch.Delete;
 import io.quorate.spi.storage.WriteBatch.Op;
 import io.quorate.spi.storage.WriteBatch.Put;
+import io.quorate.spi.toolkit.ByteTree;
 
 import java.util.ArrayList;
 import java.util.HashMap;

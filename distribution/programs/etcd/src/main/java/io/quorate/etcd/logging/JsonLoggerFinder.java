@@ -10,7 +10,8 @@ package io.quorate.etcd.logging;
  */
 public final class JsonLoggerFinder extends System.LoggerFinder {
     private static final boolean IS_SERVER =
-            System.getProperty("jdk.module.main", "io.quorate.etcd").equals("io.quorate.etcd");
+            System.getProperty("jdk.module.main.class", "io.quorate.etcd.Main")
+                    .startsWith("io.quorate.etcd.");
 
     @Override
     public System.Logger getLogger(String name, Module module) {

@@ -62,7 +62,10 @@ final class ClockIT {
 
     /** Short-lived command-line tools, which are exempt. */
     private static final List<String> EXEMPT_TOOLS =
-            List.of("distribution-cli-core", "distribution-etcdctl", "distribution-etcdutl");
+            List.of("distribution-cli-core", "distribution-etcdctl");
+
+    /** Likewise exempt, but in the server's jar. */
+    private static final String ETCDUTL_PACKAGE = "io/quorate/etcdutl/";
 
     @Test
     @Tag("T31")
@@ -92,6 +95,7 @@ final class ClockIT {
             for (JarEntry entry : file.stream().toList()) {
                 String name = entry.getName();
                 if (!name.endsWith(".class") || !name.startsWith("io/quorate/")) continue;
+                if (name.startsWith(ETCDUTL_PACKAGE)) continue;
                 try (InputStream in = file.getInputStream(entry)) {
                     ClassModel model = ClassFile.of().parse(in.readAllBytes());
                     if (readsWallClock(model)) {

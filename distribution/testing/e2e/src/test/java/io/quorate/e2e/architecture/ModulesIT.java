@@ -33,8 +33,8 @@ class ModulesIT {
     private static final Set<String> MODULES_ALLOWED_TO_REQUIRE_HELIDON =
             Set.of(
                     "io.quorate.api.http.server",
-                    "io.quorate.engine.service.discovery",
-                    "io.quorate.engine.service.http");
+                    "io.quorate.engine.server",
+                    "io.quorate.engine.service");
 
     private static List<ModuleDescriptor> quorateModules() {
         return ModuleFinder.of(Binaries.home().resolve("lib")).findAll().stream()
@@ -72,7 +72,7 @@ class ModulesIT {
                 "a module dependency was added or removed; if that is intended, explain it in the"
                         + " commit and update"
                         + " distribution/testing/e2e/src/test/resources/module-dependencies.txt and"
-                        + " docs/internals/architecture.md");
+                        + " docs/internals/modules.md");
     }
 
     @Test
@@ -87,14 +87,18 @@ class ModulesIT {
         }
     }
 
-    /** The shaded Xodus module is exempt, because it keeps the library's package names. */
+    /**
+     * A module's name begins with its layer, such as {@code io.quorate.api}. The shaded Xodus
+     * module is exempt, because it keeps the library's package names.
+     */
     @Test
-    void exportedPackagesStartWithModuleName() {
+    void exportedPackagesBelongToTheModulesLayer() {
         for (ModuleDescriptor module : quorateModules()) {
             if (module.name().equals("io.quorate.xodus")) continue;
+            String layer = MODULE_PREFIX + shortName(module.name()).split("\\.")[0] + ".";
             for (ModuleDescriptor.Exports exports : module.exports()) {
                 assertTrue(
-                        exports.source().startsWith(module.name()),
+                        (exports.source() + ".").startsWith(layer),
                         module.name() + " exports " + exports.source());
             }
         }

@@ -37,6 +37,11 @@ import java.util.stream.Stream;
 class SpiIT {
     private static final String SPI_PREFIX = "io.quorate.spi.";
     private static final String STORAGE_PROVIDER_CLASS = SPI_PREFIX + "storage.StorageProvider";
+    private static final String TRANSPORT_COMMON = "io.quorate.transport.common";
+
+    /** The only type of an internal module that appears in the signatures of an SPI. */
+    private static final String MEMBER_URL = "io.quorate.api.common.MemberUrl";
+
     private static final Path BASELINE = Path.of("src/test/resources/spi.txt");
 
     /** The public exported types, by name. */
@@ -99,13 +104,15 @@ class SpiIT {
     }
 
     /**
-     * Returns the SPI version of the package's provider. The common plugin package uses the storage
-     * version.
+     * Returns the SPI version of the package's provider. {@code transports/common} uses the
+     * transport version, and other packages without a provider use the storage version.
      */
     private String spiVersion(String packageName) throws ReflectiveOperationException {
+        String spiPackage =
+                packageName.startsWith(TRANSPORT_COMMON) ? SPI_PREFIX + "transport" : packageName;
         Class<?> provider =
                 types.values().stream()
-                        .filter(type -> type.getPackageName().equals(packageName))
+                        .filter(type -> type.getPackageName().equals(spiPackage))
                         .filter(type -> type.getSimpleName().endsWith("Provider"))
                         .findFirst()
                         .orElse(types.get(STORAGE_PROVIDER_CLASS));
@@ -121,7 +128,8 @@ class SpiIT {
         Set<String> modules =
                 finder.findAll().stream()
                         .map(module -> module.descriptor().name())
-                        .filter(name -> name.startsWith(SPI_PREFIX))
+                        .filter(name ->
+                                name.startsWith(SPI_PREFIX) || name.equals(TRANSPORT_COMMON))
                         .collect(Collectors.toCollection(TreeSet::new));
         ModuleLayer boot = ModuleLayer.boot();
         Configuration configuration =
@@ -140,6 +148,8 @@ class SpiIT {
                 }
             }
         }
+        Module common = layer.findModule("io.quorate.api.common").orElseThrow();
+        types.put(MEMBER_URL, Class.forName(common, MEMBER_URL));
         return types;
     }
 
@@ -193,7 +203,7 @@ class SpiIT {
         String name = type.getName();
         String text =
                 signature.replace(name + ".", "").replace(SPI_PREFIX, "").replace("java.lang.", "");
-        return name.substring(SPI_PREFIX.length()) + ": " + text;
+        return name.replace(SPI_PREFIX, "") + ": " + text;
     }
 
     private static void appendTypeClause(

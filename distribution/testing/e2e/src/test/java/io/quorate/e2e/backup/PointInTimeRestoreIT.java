@@ -84,7 +84,7 @@ final class PointInTimeRestoreIT {
                 """,
                 Binaries.quorate(),
                 BASE.resolve("backends/encryption/target/plugin/encryption"),
-                BASE.resolve("distribution/plugins/s3/target/plugin/s3"));
+                BASE.resolve("backends/backup-s3/target/plugin/s3"));
         accessFlags.add("--plugins-dir=" + directory.resolve("plugins"));
         accessFlags.add("--storage-setting=encryption.key-file=" + directory.resolve("keys"));
         s3.settings()

@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Builds custom distributions with the tarball's {@code quorate-pack}. {@link VendorGuideIT} covers
@@ -60,8 +59,7 @@ class CustomDistributionIT {
                 ReleaseArtifacts.sh(home, "ls lib licenses; cat licenses/README.md sbom.cdx.json");
         for (String excluded :
                 List.of("backends-xodus", "kotlin-stdlib", "transports-http2", "engine-v2")) {
-            // Whole names only: engine-v2store stays.
-            assertFalse(Pattern.compile(excluded + "\\b").matcher(listing).find(), excluded);
+            assertFalse(listing.contains(excluded), excluded);
         }
         assertEquals(
                 Set.copyOf(

@@ -205,7 +205,7 @@ class ExternalProjectsIT {
                 Stream<Path> files = Files.walk(SOURCES.resolve("spi"))) {
             List<Path> classes =
                     files.filter(file ->
-                                    file.toString().matches(".*-tck/target/classes/.*\\.class"))
+                                    file.toString().matches(".*/spi/tck/target/classes/.*\\.class"))
                             .toList();
             assertFalse(classes.isEmpty());
             for (Path file : classes) {

@@ -55,7 +55,7 @@ class S3PluginIT {
     void smallMemberBacksUpWithWebIdentityOverHttpsAndLogsNoCredentials() throws IOException {
         Path directory = members.newDirectory("s3");
         String pluginsDir = "--plugins-dir=" + directory.resolve("plugins");
-        Path plugin = BASE.resolve("distribution/plugins/s3/target/plugin/s3");
+        Path plugin = BASE.resolve("backends/backup-s3/target/plugin/s3");
         run(Binaries.quorate(), List.of("plugins", pluginsDir, "install", plugin.toString()));
         Path tokenFile = Files.writeString(directory.resolve("token"), TOKEN);
         try (SeaweedFs s3 = SeaweedFs.start(directory)) {

@@ -32,7 +32,7 @@ class ServicePluginIT {
     private static final Path REGISTRY =
             Path.of(
                     System.getProperty("quorate.base", ""),
-                    "distribution/plugins/registry/target/plugin/registry");
+                    "distribution/examples/service-registry/target/plugin/registry");
     private static final String SERVICE = "quorate.registry.v1.Registry";
 
     @RegisterExtension final Members members = Members.perTest();

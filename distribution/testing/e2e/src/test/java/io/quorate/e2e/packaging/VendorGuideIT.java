@@ -48,24 +48,17 @@ class VendorGuideIT {
     private static final List<String> INSTALLED_MODULES =
             List.of(
                     "api/internal/common",
+                    "api/internal/net",
                     "spi/plugin",
-                    "spi/admission",
-                    "spi/admission-tck",
-                    "spi/authentication",
-                    "spi/authentication-tck",
-                    "spi/service",
-                    "spi/service-tck",
-                    "distribution/embedded",
-                    "distribution/embedded-junit",
                     "spi/storage",
-                    "spi/storage-tck",
-                    "backends/file",
-                    "api/internal/tls",
-                    "spi/discovery",
-                    "spi/discovery-tck",
+                    "spi/toolkit",
                     "spi/transport",
-                    "spi/transport-tck",
-                    "transports/common");
+                    "spi/extension",
+                    "spi/service",
+                    "spi/tck",
+                    "backends/file",
+                    "transports/common",
+                    "distribution/embedded");
     private static final String TCK_TESTS = System.getProperty("vendor.tck", "RocksReopenTest");
     private static final long TIMEOUT_SECONDS = Long.getLong("vendor.seconds", 1800);
     private static final String VERSION = System.getProperty("quorate.version", "");

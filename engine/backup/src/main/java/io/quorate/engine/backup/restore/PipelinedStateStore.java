@@ -1,10 +1,10 @@
 package io.quorate.engine.backup.restore;
 
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;

@@ -4,12 +4,12 @@ import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.spi.storage.Cursor;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import org.jspecify.annotations.Nullable;
 

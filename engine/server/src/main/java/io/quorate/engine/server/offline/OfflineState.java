@@ -7,10 +7,10 @@ import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.spi.storage.FormatMarker;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.IOException;
 import java.nio.file.Files;

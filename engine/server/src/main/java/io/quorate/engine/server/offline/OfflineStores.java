@@ -8,10 +8,10 @@ import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.plugin.StorageName;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.storage.FormatMarker;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.IOException;
 import java.nio.file.Path;

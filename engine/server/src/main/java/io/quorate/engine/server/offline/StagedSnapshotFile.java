@@ -6,9 +6,9 @@ import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.spi.storage.DirectoryLock;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;

@@ -1,8 +1,6 @@
 package io.quorate.engine.server.plugin;
 
 import io.quorate.spi.storage.Cursor;
-import io.quorate.spi.storage.ForwardingRaftLog;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogEntry;
@@ -12,6 +10,8 @@ import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ForwardingRaftLog;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import org.jspecify.annotations.Nullable;
 

@@ -13,13 +13,13 @@ import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.service.ServiceProvider;
 import io.quorate.spi.storage.DecoratedStorageProvider;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageDecoratorProvider;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.toolkit.NioFileIo;
 import io.quorate.spi.transport.TransportProvider;
 
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.FormatMarker;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.IOException;
 import java.nio.file.FileSystemException;

@@ -2,8 +2,8 @@ package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.spi.storage.DirectoryLock;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.jspecify.annotations.Nullable;
 

@@ -6,8 +6,8 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.storage.DirectoryLock;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import java.io.IOException;
 import java.nio.file.Files;

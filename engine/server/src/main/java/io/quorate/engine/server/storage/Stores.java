@@ -12,12 +12,12 @@ import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.HardState;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.jspecify.annotations.Nullable;
 

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.FileIo;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -16,9 +16,9 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.EtcdException;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

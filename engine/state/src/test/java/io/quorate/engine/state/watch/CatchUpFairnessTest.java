@@ -6,8 +6,8 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.state.StateMachineFixture;
 import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateWriter;
-import io.quorate.spi.storage.ForwardingStateStore;
 import io.quorate.spi.storage.ReadView;
+import io.quorate.spi.toolkit.ForwardingStateStore;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -11,7 +11,6 @@ import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
@@ -20,6 +19,7 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -21,7 +21,6 @@ import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogPosition;
-import io.quorate.spi.storage.NioFileIo;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
@@ -33,6 +32,7 @@ import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;

@@ -10,13 +10,13 @@ import io.quorate.api.http.ResponseHead;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
 import io.quorate.engine.service.v2.protocol.LocalMember;
+import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;

@@ -10,7 +10,6 @@ import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.config.ServerVersion;
@@ -21,6 +20,7 @@ import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
+import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -11,7 +11,6 @@ import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
@@ -19,6 +18,7 @@ import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.config.ServiceSettings;
+import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

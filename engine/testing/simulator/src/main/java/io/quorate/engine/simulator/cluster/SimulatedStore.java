@@ -1,7 +1,6 @@
 package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.simulator.trace.InvariantViolationError;
-import io.quorate.spi.storage.ByteTree;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -10,6 +9,7 @@ import io.quorate.spi.storage.SnapshotInstaller;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.WriteBatch;
+import io.quorate.spi.toolkit.ByteTree;
 
 import org.jspecify.annotations.Nullable;
 

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.backend.memory.MemoryStorageProvider;
-import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryArguments;
@@ -24,6 +23,7 @@ import io.quorate.engine.state.model.EtcdException;
 import io.quorate.engine.state.model.Permission;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StateStore;
+import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import org.junit.jupiter.api.Test;
 
