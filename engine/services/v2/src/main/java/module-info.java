@@ -5,20 +5,24 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.quorate.engine.service.v2 {
     requires static transitive org.jspecify;
-    requires transitive io.quorate.api.net;
-    requires transitive io.quorate.engine.service;
-    requires transitive io.quorate.engine.node;
+    requires io.quorate.api.net;
+    requires io.quorate.engine.service;
+    requires io.quorate.engine.node;
     requires io.quorate.api.common;
-    requires transitive jakarta.inject;
-    requires transitive jakarta.ws.rs;
+    requires jakarta.inject;
+    requires jakarta.ws.rs;
     requires org.glassfish.jersey.core.common;
     requires org.glassfish.jersey.core.server;
     requires org.glassfish.jersey.inject.hk2;
 
-    exports io.quorate.api.jersey;
-    exports io.quorate.engine.service.v2;
-
     // Jersey instantiates and calls the resources and filters by reflection.
+    opens io.quorate.api.jersey to
+            org.glassfish.hk2.api,
+            org.glassfish.hk2.locator,
+            org.glassfish.hk2.utilities,
+            org.glassfish.jersey.core.common,
+            org.glassfish.jersey.core.server,
+            org.glassfish.jersey.inject.hk2;
     opens io.quorate.engine.service.v2 to
             org.glassfish.hk2.api,
             org.glassfish.hk2.locator,

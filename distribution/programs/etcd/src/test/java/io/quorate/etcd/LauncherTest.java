@@ -504,17 +504,19 @@ class LauncherTest {
         List<String> lines = text(out).lines().toList();
         List<String> expectedPrefixes =
                 List.of(
-                        "file        storage (log, state)    ",
-                        "memory      storage (log, state)    ",
-                        "xodus       storage (log, state)    ",
-                        "http2       transport               ",
-                        "rafthttp    transport               ",
-                        "tcp         transport               ",
-                        "dns         discovery               ",
-                        "static      discovery               ",
-                        "token       discovery               ",
-                        "url         discovery               ",
-                        "file        backup                  ");
+                        "file          storage (log, state)    ",
+                        "memory        storage (log, state)    ",
+                        "xodus         storage (log, state)    ",
+                        // A dependency of the tests of etcdutl.
+                        "encryption    storage decorator       ",
+                        "http2         transport               ",
+                        "rafthttp      transport               ",
+                        "tcp           transport               ",
+                        "dns           discovery               ",
+                        "static        discovery               ",
+                        "token         discovery               ",
+                        "url           discovery               ",
+                        "file          backup                  ");
         assertEquals(expectedPrefixes.size(), lines.size(), text(out));
         for (int i = 0; i < lines.size(); i++) {
             assertTrue(lines.get(i).startsWith(expectedPrefixes.get(i)), lines.get(i));
