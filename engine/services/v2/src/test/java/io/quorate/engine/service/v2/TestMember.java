@@ -10,7 +10,6 @@ import io.quorate.api.http.ResponseHead;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.auth.Passwords;
-import io.quorate.engine.fixtures.InMemoryStorageEnv;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeListener;
 import io.quorate.engine.node.config.NodeConfig;
@@ -18,6 +17,7 @@ import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v2.auth.CertificateUserMapper;
 import io.quorate.engine.service.v2.protocol.V2Backend;
+import io.quorate.spi.storage.tck.InMemoryStorageEnv;
 
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
