@@ -16,6 +16,7 @@ import io.quorate.engine.node.lease.LeaseTimeToLive;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.lease.Lease;
+import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.junit.jupiter.api.AfterEach;
@@ -223,44 +224,15 @@ class LeaseExpiryTest {
     @Test
     @Tag("SE-71")
     @Tag("T27")
-    void simultaneousExpiriesAreRevokedInBoundedBatches() {
-        int leaseCount = 1200;
+    void simultaneousExpiriesAreRevokedInOneScanDespiteNoSpaceAlarm() {
+        TestCluster.until(() -> !member.node.state().protocol().isEtcdCompatible());
         List<CompletableFuture<Result>> grants = new ArrayList<>();
-        for (int id = 1; id <= leaseCount; id++) {
-            grants.add(member.node.leases().grant(id, 10));
-        }
+        for (int id = 1; id <= 1200; id++) grants.add(member.node.leases().grant(id, 10));
         grants.forEach(TestMember::await);
+        await(member.node.kv().propose(new Command.RaiseAlarm(new Alarm(1, Alarm.NOSPACE))));
         member.advanceClock(Duration.ofSeconds(10));
-        // The clock does not advance here; another scan would revoke more leases.
-        TestCluster.until(() -> member.node.state().leases().all().size() == leaseCount - 500);
-        member.advanceClock(SCAN_INTERVAL);
-        TestCluster.until(() -> member.node.state().leases().all().size() == leaseCount - 1000);
-        member.advanceClock(SCAN_INTERVAL);
-        awaitCondition(() -> member.node.state().leases().all().isEmpty());
-    }
-
-    @Test
-    @Tag("SE-72")
-    void newLeaderSpreadsExpiriesOverTime() {
-        int leaseCount = 3000;
-        List<CompletableFuture<Result>> grants = new ArrayList<>();
-        for (int id = 1; id <= leaseCount; id++) {
-            grants.add(member.node.leases().grant(id, 10));
-        }
-        grants.forEach(TestMember::await);
-        restart(TestMember.CONFIG);
-        long[] expiriesBySecond = new long[20];
-        for (int id = 1; id <= leaseCount; id++) {
-            expiriesBySecond[
-                    (int)
-                            await(member.node.leases().timeToLive(id))
-                                    .orElseThrow()
-                                    .remainingTtl()]++;
-        }
-        assertEquals(750, expiriesBySecond[11]);
-        assertEquals(750, expiriesBySecond[12]);
-        assertEquals(750, expiriesBySecond[13]);
-        assertEquals(750, expiriesBySecond[14]);
+        // The clock does not advance here, so no further scan starts.
+        TestCluster.until(() -> member.node.state().leases().all().isEmpty());
     }
 
     @Test

@@ -27,10 +27,10 @@ import java.util.concurrent.TimeUnit;
  * removes leases; a lease that is already tracked or revoked is skipped.
  */
 final class LeaseExpiryQueue {
-    /** With at least this many leases, a new leader spreads their deadlines. */
+    /** With at least this many leases, a new leader of a mixed cluster spreads their deadlines. */
     private static final int SPREAD_THRESHOLD = 1000;
 
-    /** Maximum number of loaded leases that expire in one second; below the revocation rate. */
+    /** Maximum number of loaded leases that expire in one second; below etcd's revocation rate. */
     private static final int MAX_EXPIRIES_PER_SECOND = 750;
 
     /** The number of revoked leases below which the queues are not purged. */
@@ -80,17 +80,19 @@ final class LeaseExpiryQueue {
 
     /**
      * Starts timers for all leases in the state machine. Each gets its granted or last checkpointed
-     * TTL, plus one election timeout for the time without a leader.
+     * TTL, plus one election timeout for the time without a leader. While etcd can be a member, the
+     * deadlines are spread so that its revocation rate keeps up with them.
      */
     void loadLeases(long now, long electionTimeoutNanos) {
         List<Lease> leases = state.leases().all();
         leases.sort(Comparator.comparingLong(Lease::effectiveTtl));
         long[] deadlines = new long[leases.size()];
+        boolean spread =
+                deadlines.length >= SPREAD_THRESHOLD && state.protocol().isEtcdCompatible();
         for (int i = 0; i < deadlines.length; i++) {
             deadlines[i] =
                     now + electionTimeoutNanos + leases.get(i).effectiveTtl() * NANOS_PER_SECOND;
-            boolean spread = deadlines.length >= SPREAD_THRESHOLD && i >= MAX_EXPIRIES_PER_SECOND;
-            if (spread) {
+            if (spread && i >= MAX_EXPIRIES_PER_SECOND) {
                 long earliestDeadline = deadlines[i - MAX_EXPIRIES_PER_SECOND] + NANOS_PER_SECOND;
                 deadlines[i] += Math.max(0, earliestDeadline - deadlines[i]);
             }
@@ -149,21 +151,15 @@ final class LeaseExpiryQueue {
         return timers.get(id);
     }
 
-    /** Removes and returns expired leases, earliest first. They can no longer be renewed. */
-    synchronized List<LeaseTimer> pollExpired(long now, int limit) {
-        List<LeaseTimer> expiredTimers = new ArrayList<>();
-        while (expiredTimers.size() < limit && ScheduledTimer.isAnyDue(expiries, now)) {
+    /** Removes and returns the lease that expired first, or null. It can no longer be renewed. */
+    synchronized @Nullable LeaseTimer pollExpired(long now) {
+        while (ScheduledTimer.isAnyDue(expiries, now)) {
             LeaseTimer timer = expiries.remove().timer;
-            if (timer.isRevoked()) {
-                continue;
-            }
-            if (timer.expireIfDue(now)) {
-                expiredTimers.add(timer);
-            } else {
-                expiries.add(new ScheduledTimer(timer, timer.deadline()));
-            }
+            if (timer.isRevoked()) continue;
+            if (timer.expireIfDue(now)) return timer;
+            expiries.add(new ScheduledTimer(timer, timer.deadline()));
         }
-        return expiredTimers;
+        return null;
     }
 
     /** Reschedules an expired lease whose revocation failed. */

@@ -1,7 +1,6 @@
 package io.quorate.engine.node.lease;
 
 import static java.lang.System.Logger.Level.WARNING;
-import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.api.proto.LeaseCheckpoint;
@@ -65,15 +64,30 @@ import java.util.function.LongSupplier;
  *       later term; see {@link LeaderConfirmation}.
  * </ul>
  *
- * <p>The lessor thread scans for expired leases. Renewals and queries may come from any thread;
- * {@link #onApplied} is called on the apply thread.
+ * <p>The lessor thread scans for expired leases, and revokes them through a bounded window that it
+ * refills as revocations complete. Expiry thus runs as fast as the cluster applies it, and a
+ * client's write waits for at most one window.
+ *
+ * <p>Renewals and queries may come from any thread; {@link #onApplied} is called on the apply
+ * thread.
  */
 public final class Lessor implements EventLoop {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
 
     private static final long SCAN_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();
-    private static final int MAX_REVOKES_PER_SCAN = 500;
-    private static final int MAX_REVOKES_IN_FLIGHT = 16;
+
+    /** The total weight of the revocations in flight. A lease weighs as much as it has keys. */
+    private static final int WINDOW_WEIGHT = 256;
+
+    /** Lets 16 leases with many keys share a round of replication, as in etcd. */
+    private static final int MAX_LEASE_WEIGHT = WINDOW_WEIGHT / 16;
+
+    /**
+     * The limit of etcd, which applies while it can be a member. It syncs its database for each
+     * revocation, and rejects its clients' writes if it falls behind.
+     */
+    private static final int ETCD_REVOCATIONS_PER_SCAN = 500;
+
     private static final int MAX_CHECKPOINT_BATCH_SIZE = 1000;
     private static final int MAX_CHECKPOINT_BATCHES_PER_SCAN = 20;
     private static final long NANOS_PER_SECOND = Duration.ofSeconds(1).toNanos();
@@ -105,9 +119,8 @@ public final class Lessor implements EventLoop {
 
     // Confined to the lessor thread.
     private final Deque<Event> events = new ArrayDeque<>();
-    private final Deque<LeaseTimer> pendingRevocations = new ArrayDeque<>();
-    private @Nullable LeaseExpiryQueue pendingRevocationsSource;
-    private int revokesInFlight;
+    private int weightInFlight;
+    private long revocationsLeftInScan;
     private long lastScanNanos;
 
     /**
@@ -422,6 +435,7 @@ public final class Lessor implements EventLoop {
             for (Event event = events.poll(); event != null; event = events.poll()) {
                 handle(event);
             }
+            revokeExpiredLeases();
             return !closed;
         } catch (Throwable t) {
             onFailure.accept(t);
@@ -467,39 +481,37 @@ public final class Lessor implements EventLoop {
             lastScanNanos = now;
             LeaseExpiryQueue queue = servingQueue;
             if (queue != null) {
-                revokeExpiredLeases(queue, now);
+                revocationsLeftInScan =
+                        state.protocol().isEtcdCompatible()
+                                ? ETCD_REVOCATIONS_PER_SCAN
+                                : Long.MAX_VALUE;
                 proposeCheckpoints(queue, now);
             }
         }
     }
 
-    private void revokeExpiredLeases(LeaseExpiryQueue queue, long now) {
-        if (queue != pendingRevocationsSource) {
-            pendingRevocationsSource = queue;
-            pendingRevocations.clear();
-        }
-        pendingRevocations.addAll(
-                queue.pollExpired(now, MAX_REVOKES_PER_SCAN - pendingRevocations.size()));
-        proposeRevokes();
-    }
-
-    /**
-     * Limits the revocations in flight so that other commands are not starved; one lease may have
-     * very many keys.
-     */
-    private void proposeRevokes() {
-        while (revokesInFlight < MAX_REVOKES_IN_FLIGHT && !pendingRevocations.isEmpty()) {
-            LeaseTimer timer = pendingRevocations.remove();
-            LeaseExpiryQueue queue = requireNonNull(pendingRevocationsSource);
-            revokesInFlight++;
+    /** Fills the window. The scan ends when no expired lease is left. */
+    private void revokeExpiredLeases() {
+        LeaseExpiryQueue queue = servingQueue;
+        long now = nanoTime.getAsLong();
+        while (queue != null && revocationsLeftInScan > 0 && weightInFlight < WINDOW_WEIGHT) {
+            LeaseTimer timer = queue.pollExpired(now);
+            if (timer == null) {
+                revocationsLeftInScan = 0;
+                return;
+            }
+            int weight = Math.clamp(state.leases().keys(timer.id()).size(), 1, MAX_LEASE_WEIGHT);
+            weightInFlight += weight;
+            revocationsLeftInScan--;
             host.propose(new Command.LeaseRevoke(timer.id()), queue.term())
                     .whenComplete((done, thrown) ->
-                            mailbox.post(new Event.RevocationCompleted(queue, timer, thrown)));
+                            mailbox.post(
+                                    new Event.RevocationCompleted(queue, timer, weight, thrown)));
         }
     }
 
     private void onRevocationCompleted(Event.RevocationCompleted outcome) {
-        revokesInFlight--;
+        weightInFlight -= outcome.weight;
         EtcdError error = toEtcdError(outcome.thrown);
         if (outcome.thrown == null) {
             metrics.expiredCounter.increment();
@@ -514,8 +526,9 @@ public final class Lessor implements EventLoop {
                             String.valueOf(outcome.thrown.getMessage())));
             outcome.queue.scheduleRevocationRetry(
                     outcome.timer, nanoTime.getAsLong() + timing.requestTimeoutNanos);
+            // The next ones would probably fail too, and each would be logged.
+            revocationsLeftInScan = 0;
         }
-        proposeRevokes();
     }
 
     private static @Nullable EtcdError toEtcdError(@Nullable Throwable thrown) {
@@ -549,7 +562,7 @@ public final class Lessor implements EventLoop {
 
         /** The outcome of a revocation. {@code thrown} is null if it was applied. */
         record RevocationCompleted(
-                LeaseExpiryQueue queue, LeaseTimer timer, @Nullable Throwable thrown)
+                LeaseExpiryQueue queue, LeaseTimer timer, int weight, @Nullable Throwable thrown)
                 implements Event {}
 
         enum Signal implements Event {

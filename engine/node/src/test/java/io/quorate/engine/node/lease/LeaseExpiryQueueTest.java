@@ -1,6 +1,7 @@
 package io.quorate.engine.node.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.node.SimulatedStore;
@@ -10,8 +11,6 @@ import io.quorate.engine.state.lease.Lease;
 import io.quorate.spi.storage.LogPosition;
 
 import org.junit.jupiter.api.Test;
-
-import java.util.List;
 
 class LeaseExpiryQueueTest {
 
@@ -29,8 +28,8 @@ class LeaseExpiryQueueTest {
             }
 
             assertTrue(queue.queuedCount() < 2100, queue.queuedCount() + " deadlines");
-            assertEquals(
-                    List.of(1L), queue.pollExpired(100, 10).stream().map(LeaseTimer::id).toList());
+            assertEquals(1, queue.pollExpired(100).id());
+            assertNull(queue.pollExpired(100));
         }
     }
 }
