@@ -12,6 +12,10 @@
   <name>Quorate spi/toolkit</name>
   <description>Optional building blocks for storage plugins.</description>
 
+  <properties>
+    <test.jvm.args>--enable-native-access=io.quorate.spi.toolkit</test.jvm.args>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>

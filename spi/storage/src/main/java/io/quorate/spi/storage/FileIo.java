@@ -112,6 +112,15 @@ public interface FileIo {
          */
         void preallocate(long bytes) throws IOException;
 
+        /**
+         * Extends the file to {@code bytes} like {@link #preallocate}, but without writing the
+         * zeros if the platform can allocate blocks otherwise. A sync after the first write to a
+         * block may then be slower, because it also updates the file system's metadata.
+         */
+        default void reserve(long bytes) throws IOException {
+            preallocate(bytes);
+        }
+
         /** Returns the current size of the file. */
         long size() throws IOException;
 

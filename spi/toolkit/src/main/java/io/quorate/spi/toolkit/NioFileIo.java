@@ -33,6 +33,9 @@ import java.util.Locale;
  * from any thread, so an interrupted read reopens the file, retries and restores the interrupt
  * status. An interrupted write or sync fails instead, because its outcome is unknown; backends
  * therefore write on dedicated threads (see {@link IoThread}).
+ *
+ * <p>{@link Channel#reserve} uses {@code fallocate} on Linux if this module has native access, and
+ * otherwise writes zeros.
  */
 public final class NioFileIo implements FileIo {
     /**
@@ -294,6 +297,14 @@ public final class NioFileIo implements FileIo {
                 // Sync incrementally: a single large fsync would delay the fsyncs of other files.
                 sync(false);
             }
+        }
+
+        @Override
+        public void reserve(long bytes) throws IOException {
+            requireSpace(bytes - requireWriteChannel().size());
+            Fallocate.tryExtend(path, bytes);
+            // Writes what is still missing, and so reports the cause of a failure.
+            preallocate(bytes);
         }
 
         @Override

@@ -9,6 +9,8 @@ import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -17,6 +19,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -107,9 +110,30 @@ class NioFileIoTest {
     }
 
     @Test
+    void reserveExtendsFileWithZeros() throws IOException {
+        Path path = createFile("abc");
+        try (FileIo.Channel channel = io.open(path, FileIo.Mode.READ_WRITE)) {
+            channel.reserve(3_000_000);
+        }
+        assertArrayEquals(
+                Arrays.copyOf(new byte[] {'a', 'b', 'c'}, 3_000_000), Files.readAllBytes(path));
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void fallocateExtendsOnlyAnExistingFile() throws IOException {
+        Path path = createFile("abc");
+        Fallocate.tryExtend(path, 3_000_000);
+        Fallocate.tryExtend(directory.resolve("missing"), 3_000_000);
+        assertEquals(3_000_000, Files.size(path));
+        assertEquals(List.of(path), io.list(directory));
+    }
+
+    @Test
     void preallocateFailsEarlyWhenSpaceIsInsufficient() throws IOException {
         try (FileIo.Channel channel = io.open(createFile("abc"), FileIo.Mode.READ_WRITE)) {
             assertThrows(FileIo.DiskFullException.class, () -> channel.preallocate(1L << 60));
+            assertThrows(FileIo.DiskFullException.class, () -> channel.reserve(1L << 60));
             assertEquals(3, channel.size());
         }
     }

@@ -21,6 +21,10 @@ import java.util.function.Consumer;
  * <p>A new log starts with a small segment, and each following one is four times as large until the
  * configured size is reached. This way, a new member does not wait for the preallocation of space
  * that it may never need.
+ *
+ * <p>Zero-filling writes every byte of a new segment twice, to save a journal commit per sync. That
+ * pays only for small groups. While groups are large, the blocks are reserved without being
+ * written.
  */
 final class SegmentPreallocator {
     /** Maximum number of released files that are kept for recycling. */
@@ -32,11 +36,15 @@ final class SegmentPreallocator {
     private static final long MAX_FIRST_SEGMENT_BYTES = 1 << 20;
     private static final int GROWTH_FACTOR = 4;
 
+    /** At a cloud disk's 125 MiB/s, this many zeros take about as long as a journal commit. */
+    private static final long LARGE_GROUP_BYTES = 32 << 10;
+
     private final FileIo io;
     private final Path directory;
     private final long segmentBytes;
     private final Consumer<StorageException> failureHandler;
     private final IoThread thread;
+    private volatile boolean largeGroups;
 
     // Guarded by this.
     private final ArrayDeque<SpareFile> spares = new ArrayDeque<>();
@@ -68,6 +76,11 @@ final class SegmentPreallocator {
         nextSegmentBytes = Math.min(segmentBytes / FIRST_SEGMENT_DIVISOR, MAX_FIRST_SEGMENT_BYTES);
         if (currentSegmentBytes > 0) growNextSegmentSize(currentSegmentBytes);
         thread = new IoThread("quorate-log-files");
+    }
+
+    /** Sets the mean size of recent groups, which determines how later segments are allocated. */
+    void setMeanGroupBytes(long bytes) {
+        largeGroups = bytes >= LARGE_GROUP_BYTES;
     }
 
     /** Starts preparing the next segment, unless it is ready or in progress. */
@@ -223,7 +236,8 @@ final class SegmentPreallocator {
         boolean success = false;
         try {
             try (FileIo.Channel channel = io.open(tempFile, FileIo.Mode.CREATE_NEW)) {
-                channel.preallocate(bytes);
+                if (largeGroups) channel.reserve(bytes);
+                else channel.preallocate(bytes);
                 channel.sync(true);
             }
             io.rename(tempFile, path);

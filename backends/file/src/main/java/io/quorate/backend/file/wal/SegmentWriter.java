@@ -36,6 +36,9 @@ final class SegmentWriter {
     private long groupNumber;
     // If positive, a RESUME record must first invalidate a failed or torn group.
     private long resumeGroupNumber;
+    // The groups that were synced since the last roll, or since the log was opened.
+    private long recentGroupCount;
+    private long recentGroupBytes;
 
     /**
      * Creates a writer at the end of the recovered log.
@@ -129,6 +132,8 @@ final class SegmentWriter {
         groupNumber = syncedGroup.number();
         resumeGroupNumber = 0;
         writeOffset = syncedGroup.end();
+        recentGroupCount++;
+        recentGroupBytes += syncedGroup.end() - syncedGroup.start();
     }
 
     /** Closes the watermark file. The segments belong to the log. */
@@ -166,6 +171,9 @@ final class SegmentWriter {
         groupNumber = headerGroupNumber;
         resumeGroupNumber = 0;
         mustRoll = false;
+        preallocator.setMeanGroupBytes(recentGroupBytes / Math.max(1, recentGroupCount));
+        recentGroupCount = 0;
+        recentGroupBytes = 0;
         preallocator.prepareAsync();
     }
 

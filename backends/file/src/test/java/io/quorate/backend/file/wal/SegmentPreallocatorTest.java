@@ -1,5 +1,7 @@
 package io.quorate.backend.file.wal;
 
+import static io.quorate.backend.file.FaultyBackends.intercept;
+
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -11,8 +13,10 @@ import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
+import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.tck.TestStorageEnv;
+import io.quorate.spi.toolkit.NioFileIo;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,6 +50,43 @@ class SegmentPreallocatorTest {
             log.append(List.of(entry(1, 100)), null).join();
         }
         assertEquals(List.of(1L << 20, 4L << 20), segmentSizes());
+    }
+
+    @Test
+    void segmentsAreZeroFilledOnlyWhileGroupsAreSmall() {
+        FileIo disk = new NioFileIo();
+        List<String> allocations = new CopyOnWriteArrayList<>();
+        FileIo io =
+                intercept(
+                        FileIo.class,
+                        disk,
+                        "open",
+                        (_, openArgs) -> {
+                            var file = disk.open((Path) openArgs[0], (FileIo.Mode) openArgs[1]);
+                            return recordAllocations(file, allocations);
+                        });
+        StorageEnv env =
+                TestStorageEnv.forDirectory(directory)
+                        .withFileIo(io)
+                        .with(Map.of("segment-bytes", "256KiB"));
+        try (RaftLog log = new FileStorageProvider().openLog(env)) {
+            appendUpToIndex(log, 10, 100 << 10);
+            assertEquals("reserve", allocations.getLast());
+            appendUpToIndex(log, 110, 10 << 10);
+            assertEquals("preallocate", allocations.getLast());
+        }
+    }
+
+    private static FileIo.Channel recordAllocations(FileIo.Channel file, List<String> methods) {
+        return (FileIo.Channel)
+                Proxy.newProxyInstance(
+                        FileIo.class.getClassLoader(),
+                        new Class<?>[] {FileIo.Channel.class},
+                        (_, method, arguments) -> {
+                            String name = method.getName();
+                            if (name.matches("reserve|preallocate")) methods.add(name);
+                            return method.invoke(file, arguments);
+                        });
     }
 
     @Test
