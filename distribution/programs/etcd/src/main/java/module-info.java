@@ -20,6 +20,7 @@ module io.quorate.etcd {
     requires org.snakeyaml.engine;
     requires io.quorate.engine.formats;
     requires java.net.http;
+    requires jdk.management;
 
     // The log manager instantiates our configuration class by name.
     exports io.quorate.etcd.logging to

@@ -228,7 +228,7 @@ public final class Launcher {
     private int runServer(ServerConfig config) {
         EtcdServer server;
         try {
-            server = EtcdServer.start(config);
+            server = EtcdServer.start(config, HeapTrimmer::trim);
         } catch (StartException | StorageException e) {
             // Operators need only the message; the stack trace is logged at debug level.
             Object error = log.isEnabled(Log.Level.DEBUG) ? e : String.valueOf(e.getMessage());

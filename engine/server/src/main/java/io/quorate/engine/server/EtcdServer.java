@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * An embeddable cluster member. {@link Startup} opens its storage, Raft node, services and
@@ -66,13 +67,25 @@ public final class EtcdServer implements AutoCloseable {
      * @throws StorageException if storage cannot be opened
      */
     public static EtcdServer start(ServerConfig config) {
+        return start(config, _ -> {});
+    }
+
+    /**
+     * Starts a member like {@link #start(ServerConfig)}.
+     *
+     * @param beforeServing runs when the node has replayed its log, and delays the first client
+     *     request; if it throws, the member fails
+     */
+    public static EtcdServer start(ServerConfig config, Consumer<Node> beforeServing) {
         config.settings().validateAll();
         MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
         StartException.runWrappingConfigErrors(() -> ResourceLimits.check(config, memory));
         MemberLayout layout = MemberLayout.of(config);
         try (var _ = StartException.wrapConfigErrors(() -> MemberLock.await(layout))) {
             EtcdServer server = new Startup(config, memory).run();
-            server.node.ready().whenComplete(server::onNodeReady);
+            server.node
+                    .ready()
+                    .whenComplete((_, failure) -> server.onNodeReady(failure, beforeServing));
             // Registered last, because the node can learn of its removal before the listeners are
             // bound.
             server.lifecycle.whenRemoved(
@@ -127,15 +140,21 @@ public final class EtcdServer implements AutoCloseable {
     }
 
     /** Called once on a node thread, which must not be blocked. */
-    private void onNodeReady(Void unused, @Nullable Throwable failure) {
+    private void onNodeReady(@Nullable Throwable failure, Consumer<Node> beforeServing) {
         if (failure != null) {
             lifecycle.ready().completeExceptionally(failure);
             return;
         }
-        Thread.ofPlatform().name("serve-clients").start(this::serveClients);
+        Thread.ofPlatform().name("serve-clients").start(() -> serveClients(beforeServing));
     }
 
-    private void serveClients() {
+    private void serveClients(Consumer<Node> beforeServing) {
+        try {
+            beforeServing.accept(node);
+        } catch (RuntimeException e) {
+            node.fail(e);
+            return;
+        }
         if (lifecycle.isClosing()) return;
         clientListeners.logReady();
         lifecycle.ready().complete(null);
