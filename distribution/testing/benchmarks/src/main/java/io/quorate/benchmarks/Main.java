@@ -6,6 +6,7 @@ import io.quorate.benchmarks.scenario.FailoverScenario;
 import io.quorate.benchmarks.scenario.LoadScenario;
 import io.quorate.benchmarks.scenario.OverloadScenario;
 import io.quorate.benchmarks.scenario.ProductionScenario;
+import io.quorate.benchmarks.scenario.ScaleScenario;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,10 +45,16 @@ failover    time from killing the leader to the next successful request; require
   --kills N           leader kills per round, without and with peer TLS (5)
 overload    large lists, deletes, puts, watches and v2 requests at once, on --keys (1000000)
             small keys, for --duration (600); then kill -9 and restart
+scale       operations on --keys (1000000) keys with --value-bytes (100); requires go
+  --phases LIST       in order, any of load, kill, term, cold, read, list, compact, snapshot,
+                      join, leases, watchers and churn (load,kill,read,compact,snapshot,join)
+  --rate N            writes per second in churn (1000), for --duration (1200)
+  --compaction-interval SECONDS
+                      time between compactions in churn (60)
 
 Options of all scenarios:
-  --members N         cluster size (1 for load, otherwise 3)
-  --rounds N          times each server is started (3 for production and load, otherwise 1)
+  --members N         cluster size (1 for load and for scale without churn, otherwise 3)
+  --rounds N          times each server is started (1 for failover and overload, otherwise 3)
   --server-flag FLAG  flag passed to every server, such as --memory-limit=512MiB; repeatable
   --dir DIR           parent of the data directories (the system's temporary directory)
   --json FILE         also write the results as JSON
@@ -84,6 +91,7 @@ Options of all scenarios:
                     case LOAD -> LoadScenario.measure(options, server, report);
                     case FAILOVER -> FailoverScenario.measure(options, server, report);
                     case OVERLOAD -> OverloadScenario.measure(options, server, report);
+                    case SCALE -> ScaleScenario.measure(options, server, report);
                 }
             }
         }

@@ -20,7 +20,8 @@ public final class BenchmarkOptions {
         PRODUCTION(3, 3, 60_000, 3, 1),
         LOAD(3, 1, 10_000, 5, 10),
         FAILOVER(1, 3, 10_000, 2, 1),
-        OVERLOAD(1, 3, 1_000_000, 1, 600);
+        OVERLOAD(1, 3, 1_000_000, 1, 600),
+        SCALE(3, 1, 1_000_000, 1, 1200);
 
         private final int rounds;
         private final int members;
@@ -46,12 +47,29 @@ public final class BenchmarkOptions {
         LEADER
     }
 
+    /** The phases of {@code scale}, which its Go program defines. */
+    public enum Phase {
+        LOAD,
+        KILL,
+        TERM,
+        COLD,
+        READ,
+        LIST,
+        COMPACT,
+        SNAPSHOT,
+        JOIN,
+        LEASES,
+        WATCHERS,
+        CHURN
+    }
+
     private final Scenario scenario;
     private final List<String> args;
     private final Map<String, List<String>> valuesByOption = new LinkedHashMap<>();
     private final List<Server> servers;
     private final List<LoadProfile> profiles = new ArrayList<>();
     private final List<Workload> workloads;
+    private final List<Phase> phases;
     private final int members;
     private final int keys;
     private final Target target;
@@ -59,6 +77,7 @@ public final class BenchmarkOptions {
     private final Duration duration;
     private final int rounds;
     private final int kills;
+    private final Duration compactionInterval;
 
     private static final List<String> KNOWN_OPTIONS =
             List.of(
@@ -76,6 +95,8 @@ public final class BenchmarkOptions {
                     "--duration",
                     "--rounds",
                     "--kills",
+                    "--phases",
+                    "--compaction-interval",
                     "--dir",
                     "--json");
 
@@ -99,7 +120,11 @@ public final class BenchmarkOptions {
         if (servers.size() == 2 && servers.get(0).name().equals(servers.get(1).name())) {
             throw new IllegalArgumentException("both servers are named " + servers.get(0).name());
         }
-        members = intOption("--members", scenario.members);
+        phases =
+                listOption("--phases", "load,kill,read,compact,snapshot,join")
+                        .map(name -> parseName(Phase.class, "phase", name))
+                        .toList();
+        members = intOption("--members", phases.contains(Phase.CHURN) ? 3 : scenario.members);
         if (scenario == Scenario.FAILOVER && members < 3) {
             throw new IllegalArgumentException("failover requires at least 3 members");
         }
@@ -116,8 +141,10 @@ public final class BenchmarkOptions {
         duration = Duration.ofSeconds(intOption("--duration", scenario.durationSeconds));
         rounds = intOption("--rounds", scenario.rounds);
         kills = intOption("--kills", 5);
-        int rate = intOption("--rate", 0);
-        for (int valueBytes : intListOption("--value-bytes", "256")) {
+        compactionInterval = Duration.ofSeconds(intOption("--compaction-interval", 60));
+        boolean scale = scenario == Scenario.SCALE;
+        int rate = intOption("--rate", scale ? 1000 : 0);
+        for (int valueBytes : intListOption("--value-bytes", scale ? "100" : "256")) {
             for (int clients : intListOption("--clients", "64")) {
                 int connections = Math.min(intOption("--connections", 4), clients);
                 profiles.add(
@@ -161,6 +188,14 @@ public final class BenchmarkOptions {
 
     public List<Workload> workloads() {
         return workloads;
+    }
+
+    public List<Phase> phases() {
+        return phases;
+    }
+
+    public Duration compactionInterval() {
+        return compactionInterval;
     }
 
     /** Returns all load profiles to measure; never empty. */

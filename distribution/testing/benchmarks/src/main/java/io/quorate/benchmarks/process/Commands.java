@@ -1,7 +1,10 @@
 package io.quorate.benchmarks.process;
 
+import io.quorate.benchmarks.config.BenchmarkOptions;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 
 /** Runs external programs. */
@@ -20,5 +23,14 @@ public final class Commands {
             throw new IOException(String.join(" ", command) + " failed:\n" + output);
         }
         return output;
+    }
+
+    /** Builds a program in {@code src/main/go} unless it is up to date, and returns its path. */
+    public static Path buildGoProgram(String name) throws IOException {
+        Path home = BenchmarkOptions.home().toAbsolutePath();
+        Path program = home.resolve("target/go").resolve(name);
+        String sources = home.resolve("src/main/go").resolve(name).toString();
+        run(List.of("go", "-C", sources, "build", "-buildvcs=false", "-o", program.toString()));
+        return program;
     }
 }

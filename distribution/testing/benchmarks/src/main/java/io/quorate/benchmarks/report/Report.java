@@ -24,6 +24,7 @@ public final class Report {
         CPU_PER_REQUEST("server CPU us/request"),
         REJECTED("rejected requests/s"),
         RSS("RSS MiB"),
+        ANONYMOUS("anonymous MiB"),
         PEAK_RSS("peak RSS MiB"),
         PEAK_ANONYMOUS("peak anonymous MiB"),
         COMPLETED("completed"),

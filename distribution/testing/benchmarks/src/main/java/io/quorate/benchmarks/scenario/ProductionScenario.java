@@ -18,13 +18,12 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
  * Runs a Kubernetes-style workload against a cluster with mutual TLS, through etcd's Go client. The
- * workload and its output format are defined in {@code src/main/go/main.go}. Requires the {@code
+ * workload and its output format are defined in {@code src/main/go/production}. Requires the {@code
  * go} and {@code openssl} commands.
  */
 public final class ProductionScenario {
@@ -36,7 +35,7 @@ public final class ProductionScenario {
     public static void measure(
             BenchmarkOptions options, BenchmarkOptions.Server server, Report report)
             throws IOException {
-        Path program = buildClient();
+        Path program = Commands.buildGoProgram("production");
         Path directory = Files.createTempDirectory(options.directory(), "benchmark-");
         try {
             SelfSignedCertificate tls = SelfSignedCertificate.generate(directory);
@@ -69,16 +68,6 @@ public final class ProductionScenario {
         } finally {
             ServerProcess.deleteRecursively(directory);
         }
-    }
-
-    /** Builds the Go program unless it is up to date, and returns its path. */
-    private static Path buildClient() throws IOException {
-        Path home = BenchmarkOptions.home().toAbsolutePath();
-        Path program = home.resolve("target/production-client");
-        String sources = home.resolve("src/main/go").toString();
-        Commands.run(
-                List.of("go", "-C", sources, "build", "-buildvcs=false", "-o", program.toString()));
-        return program;
     }
 
     private static String endpoints(ServerCluster cluster) {

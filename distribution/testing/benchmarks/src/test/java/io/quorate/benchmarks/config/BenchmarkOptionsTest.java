@@ -48,6 +48,14 @@ final class BenchmarkOptionsTest {
     }
 
     @Test
+    void scaleHasThreeMembersOnlyWithChurn() {
+        assertEquals(1, parse("scale --server a=1").members());
+        assertEquals(
+                List.of(new LoadProfile(4, 64, 100, 1_000_000, 1000, 3)),
+                parse("scale --server a=1 --phases load,churn").profiles());
+    }
+
+    @Test
     void serverOrderAlternatesBetweenRounds() {
         BenchmarkOptions options = parse("load --server a=1 --server b=2");
         assertEquals("a", options.serversInRound(0).getFirst().name());
@@ -78,6 +86,7 @@ final class BenchmarkOptionsTest {
                         + " put",
                 "load --server a=1 --workloads prefix --keys 999 | --keys 1000 or more",
                 "load --server a=1 --target some                 | unknown target some",
+                "scale --server a=1 --phases load,lst            | unknown phase lst",
                 "failover --server a=1 --members 2               | at least 3 members",
             })
     void invalidCommandLineIsRejected(String line, String message) {
