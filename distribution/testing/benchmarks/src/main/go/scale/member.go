@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -28,6 +29,7 @@ type member struct {
 	*clientv3.Client
 	name, clientURL, peerURL string
 	process                  *os.Process
+	stopping                 atomic.Bool
 	exited                   chan struct{}
 }
 
@@ -68,9 +70,9 @@ func (m *member) start(initialCluster []*member, flags ...string) {
 	check(command.Start())
 	m.Client, m.process, m.exited = nil, command.Process, make(chan struct{})
 	go func() {
-		// Clients would wait for a member that has crashed.
-		if err := command.Wait(); command.ProcessState.ExitCode() > 0 && command.ProcessState.ExitCode() < 128 {
-			log.Fatalf("member %s has failed (%v); see %s", m.name, err, logFile.Name())
+		// Clients would wait forever for a member that has crashed.
+		if err := command.Wait(); !m.stopping.Swap(false) {
+			log.Fatalf("member %s has exited (%v); see %s", m.name, err, logFile.Name())
 		}
 		close(m.exited)
 	}()
@@ -79,11 +81,6 @@ func (m *member) start(initialCluster []*member, flags ...string) {
 // awaitRead connects to the member, and returns when it has answered a read.
 func (m *member) awaitRead(options ...clientv3.OpOption) {
 	for ; ; time.Sleep(20 * time.Millisecond) {
-		select {
-		case <-m.exited:
-			log.Fatalf("member %s has exited; see %s.log", m.name, m.dataDir())
-		default:
-		}
 		if m.Client == nil {
 			// A refused connection would make the client back off for a second or more.
 			probe, err := net.Dial("tcp", strings.TrimPrefix(m.clientURL, "http://"))
@@ -108,6 +105,7 @@ func (m *member) connect() *clientv3.Client {
 
 func (m *member) stop(signal syscall.Signal) {
 	m.Close()
+	m.stopping.Store(true)
 	check(m.process.Signal(signal))
 	<-m.exited
 }
