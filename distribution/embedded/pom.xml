@@ -14,7 +14,7 @@
 
   <properties>
     <!-- Only the tests use a client. -->
-    <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.proto,com.google.protobuf,io.grpc</test.jvm.args>
+    <test.jvm.args>--add-reads io.quorate.embedded=io.quorate.api.client,io.quorate.api.proto,com.google.protobuf,io.grpc</test.jvm.args>
   </properties>
 
   <dependencies>

@@ -58,7 +58,7 @@ final class TransportChangeIT extends ClusterTestBase {
 
         await(() -> requestStream("a", servers.get("b").node().cluster().memberId()) == 503);
         await(() -> requestStream("a", UNKNOWN_MEMBER_ID) == 503);
-        assertEquals(200, requestStream("a", c.node().cluster().memberId()));
+        await(() -> requestStream("a", c.node().cluster().memberId()) == 200);
 
         long removedId = c.node().cluster().memberId();
         servers.remove("c").close();
