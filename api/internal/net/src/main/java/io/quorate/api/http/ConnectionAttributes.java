@@ -1,7 +1,6 @@
 package io.quorate.api.http;
 
 import io.grpc.Attributes;
-import io.quorate.api.http.memory.ConnectionMemory;
 
 import java.security.cert.Certificate;
 import java.util.List;
@@ -21,10 +20,6 @@ public final class ConnectionAttributes {
     /** Whether the connection uses TLS; absent if unknown. */
     public static final Attributes.Key<Boolean> ENCRYPTED =
             Attributes.Key.create("io.quorate.api.http.encrypted");
-
-    /** The connection's memory account; absent if its listener keeps none. */
-    public static final Attributes.Key<ConnectionMemory> MEMORY =
-            Attributes.Key.create("io.quorate.api.http.memory");
 
     private ConnectionAttributes() {}
 }

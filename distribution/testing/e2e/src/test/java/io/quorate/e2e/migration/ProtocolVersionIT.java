@@ -42,7 +42,9 @@ final class ProtocolVersionIT {
     void etcdReceivesNoEntriesUntilTheClusterReturnsToVersion0() throws IOException {
         cluster.bootstrap(Binaries.quorate());
         Member quorate = cluster.members().getFirst();
-        assertEquals(3, version(quorate));
+        quorate.stop();
+        quorate.removeFlags("--transport").addFlags("--transport=tcp").start();
+        awaitVersion(quorate, 3);
         long revision = cluster.client(quorate).kv().put("k", "v").getHeader().getRevision();
         Member etcd = memberFactory.create("etcd", Binaries.etcd37()).asClusterMember();
         cluster.client(quorate).cluster().add(List.of(etcd.peerUrl()), true);
@@ -58,7 +60,7 @@ final class ProtocolVersionIT {
         assertFalse(ready.isDone());
 
         quorate.stop();
-        quorate.addFlags("--transport=rafthttp").start();
+        quorate.removeFlags("--transport").addFlags("--transport=rafthttp").start();
         awaitVersion(quorate, 0);
         etcd.await(ready);
         assertTrue(etcd.log().contains("applied snapshot"), etcd::diagnostics);

@@ -2,7 +2,6 @@ package io.quorate.api.http.memory;
 
 import io.grpc.Attributes;
 import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.memory.ServerMemory.Priority;
 
@@ -19,6 +18,10 @@ import java.util.concurrent.CompletableFuture;
  * must stay charged until {@link #awaitReleased} returns.
  */
 public final class ConnectionMemory {
+    /** The attribute with a connection's account; absent if its listener keeps none. */
+    public static final Attributes.Key<ConnectionMemory> KEY =
+            Attributes.Key.create("io.quorate.api.http.memory");
+
     private final ServerMemory server;
     private final MemoryPool requests;
 
@@ -39,7 +42,7 @@ public final class ConnectionMemory {
 
     /** Returns the account in a connection's attributes, or a new one if they have none. */
     public static ConnectionMemory of(Attributes attributes, ServerMemory server) {
-        ConnectionMemory memory = attributes.get(ConnectionAttributes.MEMORY);
+        ConnectionMemory memory = attributes.get(KEY);
         return memory == null ? new ConnectionMemory(server) : memory;
     }
 

@@ -5,6 +5,7 @@ import io.grpc.Grpc;
 import io.helidon.common.socket.PeerInfo;
 import io.helidon.webserver.ConnectionContext;
 import io.quorate.api.http.ConnectionAttributes;
+import io.quorate.api.http.memory.ConnectionMemory;
 
 import java.security.cert.Certificate;
 import java.util.List;
@@ -28,7 +29,7 @@ public final class PeerAttributes {
                 .map(List::<Certificate>of)
                 .ifPresent(chain -> attributes.set(ConnectionAttributes.CERTIFICATES, chain));
         if (context.serverSocket() instanceof ClientSocket socket) {
-            attributes.set(ConnectionAttributes.MEMORY, socket.memory());
+            attributes.set(ConnectionMemory.KEY, socket.memory());
         }
         return attributes.build();
     }

@@ -15,7 +15,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.quorate.api.common.memory.MemoryBudget;
-import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.grpc.GrpcMessageCodec;
@@ -210,7 +209,7 @@ final class ServerMemoryTest {
         var client =
                 new RawHttp2Client(
                         GrpcServerSettings.DEFAULTS.withMemory(serverMemory),
-                        Attributes.newBuilder().set(ConnectionAttributes.MEMORY, account).build(),
+                        Attributes.newBuilder().set(ConnectionMemory.KEY, account).build(),
                         HttpHandler.NONE,
                         service.definition());
         clients.add(client);
