@@ -25,9 +25,10 @@ final class HeapTrimIT {
 
     @Test
     void largeHeapShrinksBeforeClientsAreServed() {
+        // With this ratio, no other collection shrinks the heap.
+        String options = "-XX:InitialHeapSize=512m -XX:MaxHeapFreeRatio=100 -Xlog:gc:stderr";
         Member member =
-                members.create("large", Binaries.quorate())
-                        .withEnv("QUORATE_JAVA_OPTS", "-XX:InitialHeapSize=512m -Xlog:gc:stderr");
+                members.create("large", Binaries.quorate()).withEnv("QUORATE_JAVA_OPTS", options);
         member.start();
 
         Matcher collection = COLLECTION.matcher(member.log());
