@@ -13,6 +13,7 @@ module io.quorate.engine.state {
 
     exports io.quorate.engine.state;
     exports io.quorate.engine.state.auth;
+    exports io.quorate.engine.state.checkpoint;
     exports io.quorate.engine.state.command;
     exports io.quorate.engine.state.compat;
     exports io.quorate.engine.state.index;

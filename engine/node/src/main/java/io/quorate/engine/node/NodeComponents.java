@@ -214,7 +214,7 @@ final class NodeComponents {
         this.writer =
                 StateWriter.open(
                         this.store,
-                        StateOptions.DEFAULT.with(config.memory()),
+                        StateOptions.DEFAULT.with(config.memory()).withCheckpoints(config.storage().indexCheckpoints()),
                         task -> runtime.workers().execute("watch-dispatch", task));
         this.state = writer.reader();
 
@@ -334,7 +334,7 @@ final class NodeComponents {
                         transport
                                 .map(TransportFactory::etcdSnapshotFormat)
                                 .orElse(SnapshotFormat.NATIVE));
-        var snapshots = new OutgoingSnapshots(state.storage()::view, snapshotFormat);
+        var snapshots = new OutgoingSnapshots(state.storage()::snapshotView, snapshotFormat);
         var storage =
                 new RaftLogStorage(
                         log,
@@ -564,7 +564,6 @@ final class NodeComponents {
                         quota,
                         stateMemory,
                         observer,
-                        metrics.ranges::value,
                         nanoTime);
         SpaceAlarm spaceAlarm = proposer.spaceAlarm();
         var applier =
@@ -703,9 +702,9 @@ final class NodeComponents {
         LongSupplier stateBytes =
                 () ->
                         state.storage().memoryBytes()
-                                + (config.stateInHeap() ? store.sizeOnDisk() : 0);
+                                + (config.storage().stateInHeap() ? store.sizeOnDisk() : 0);
         LongSupplier storageBytes =
-                () -> log.memoryBytes() + (config.stateInHeap() ? 0 : store.memoryBytes());
+                () -> log.memoryBytes() + (config.storage().stateInHeap() ? 0 : store.memoryBytes());
         MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);
         MemoryMetrics.registerShare(
                 registry, "storage", memory.storageBytes(), storageBytes::getAsLong);

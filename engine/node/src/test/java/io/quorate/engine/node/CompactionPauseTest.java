@@ -57,7 +57,7 @@ class CompactionPauseTest {
             await(member.put("other", "v"));
             assertFalse(compaction.isDone(), "compaction continued before its pause ended");
             assertNull(pauses.peek());
-            assertTrue(pause.nanos >= PAUSE.toNanos(), pause.toString());
+            assertEquals(PAUSE.toNanos(), pause.nanos);
             pause.resume.run();
         }
         assertTrue(pauseCount >= VERSION_COUNT / BATCH_LIMIT, pauseCount + " pauses");
@@ -81,16 +81,13 @@ class CompactionPauseTest {
 
     @Test
     @Tag("SE-12")
-    void backloggedCompactionUsesMinimumPause() throws InterruptedException {
+    void backloggedCompactionDoesNotPause() throws InterruptedException {
         start(PAUSE);
-        member.advanceClockOnEachRead(PAUSE);
-        compactWhileWriting();
-        Pause normalPause = pauses.take();
-        assertTrue(normalPause.nanos > PAUSE.toNanos(), normalPause.toString());
+        CompletableFuture<Result> compaction = compactWhileWriting();
+        assertEquals(PAUSE.toNanos(), pauses.take().nanos);
         long revision = await(member.put("k", "later")).revision();
         await(member.node.kv().propose(new Command.Compact(revision, false)));
-        normalPause.resume.run();
-        assertEquals(PAUSE.toNanos(), pauses.take().nanos);
+        await(compaction);
     }
 
     private void start(Duration pause) {

@@ -174,15 +174,4 @@ class QuotaAndDowngradeTest {
         await(member.put("k", "v"));
         assertEquals("3.7.0", member.node.maintenance().status().clusterVersion());
     }
-
-    @Test
-    @Tag("FL-94")
-    void compactionPauseIsEightTimesStepDuration() {
-        CompactionThrottle throttle = new CompactionThrottle(1000, Duration.ofMillis(10));
-        assertEquals(10_000_000, throttle.pauseNanos(1_250_000, false));
-        assertEquals(24_000_000, throttle.pauseNanos(3_000_000, false));
-        assertEquals(0, new CompactionThrottle(1000, Duration.ZERO).pauseNanos(3_000_000, false));
-        assertEquals(
-                10_000_000, throttle.pauseNanos(3_000_000, true), "another compaction is waiting");
-    }
 }

@@ -63,6 +63,7 @@ import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.DecoratorCheck;
 import io.quorate.engine.server.storage.DiskMetrics;
 import io.quorate.engine.server.storage.IdentityFile;
+import io.quorate.engine.server.storage.IndexCheckpoints;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.StartupDefragmenter;
@@ -356,14 +357,13 @@ final class Startup {
                         : membership.localPeerUrls(),
                 membership.peerUrlsByName(),
                 membership.token(),
-                CHECKPOINT_BYTES,
+new NodeConfig.Storage(CHECKPOINT_BYTES,
                 // The default also applies without a backup. A log that is not durable is held in
                 // memory.
                 log.capabilities().durable()
                         ? config.get(BACKUP_MAX_LOG_SIZE)
                         : Stores.memoryBudgetBytes(memory, Part.LOG),
-                memory,
-                state.capabilities().stateInHeap());
+state.capabilities().stateInHeap(), IndexCheckpoints.of(config, plugins)), memory);
     }
 
     private void logServing(Node node, PeerNetwork network) {

@@ -2,6 +2,7 @@ package io.quorate.engine.state;
 
 import io.quorate.engine.state.alarm.AlarmStore;
 import io.quorate.engine.state.auth.AuthStore;
+import io.quorate.engine.state.checkpoint.IndexCheckpointer;
 import io.quorate.engine.state.index.RecordCache;
 import io.quorate.engine.state.lease.LeaseStore;
 import io.quorate.engine.state.membership.DowngradeState;
@@ -21,6 +22,7 @@ record StateComponents(
         WriteTxn writer,
         LeaseStore leases,
         Compactor compactor,
+        IndexCheckpointer checkpointer,
         Membership membership,
         AlarmStore alarms,
         DowngradeState downgrade,
@@ -28,7 +30,7 @@ record StateComponents(
         MetaStore meta) {
 
     /**
-     * Loads all components from a view. Takes about one second per million records.
+     * Loads all components from a view.
      *
      * @param history is reset to start after the view's revision
      * @param leases is updated in place, so that two sets of leases are never on the heap
@@ -44,15 +46,16 @@ record StateComponents(
         MetaStore meta = new MetaStore(view);
         long compactRevision = Compactor.lastCompactRevision(meta);
         RecordCache cache = new RecordCache(options.cacheBytes());
-        IndexLoader indexLoader = IndexLoader.load(view, cache, compactRevision);
+        var checkpointer = new IndexCheckpointer(options.checkpoints(), view);
+        IndexLoader.Loaded loaded = checkpointer.load(view, cache, meta, HeapGuard::check);
         // Compaction may have deleted the record of the newest revision, which must not be reused.
-        long revision = Math.max(indexLoader.lastRevision(), compactRevision);
-        leases.load(view, indexLoader.index());
+        long revision = Math.max(loaded.lastRevision(), compactRevision);
+        leases.load(view, loaded.index());
         history.reset(revision);
         WriteTxn writer =
                 new WriteTxn(
                         store,
-                        indexLoader.index(),
+                        loaded.index(),
                         cache,
                         history,
                         leases,
@@ -62,7 +65,8 @@ record StateComponents(
         return new StateComponents(
                 writer,
                 leases,
-                new Compactor(indexLoader.index(), meta, indexLoader.retainedTombstoneBytes()),
+                new Compactor(loaded.index(), meta, checkpointer.tombstoneLog(), view),
+checkpointer,
                 new Membership(view),
                 new AlarmStore(view),
                 new DowngradeState(view),

@@ -1,5 +1,7 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.checkpoint.CheckpointOptions;
+import io.quorate.engine.state.checkpoint.CheckpointTransfer;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.compat.ClusterProtocol;
@@ -85,7 +87,7 @@ public final class StateWriter extends StateReader implements AutoCloseable {
 
     /**
      * Like {@link #open(StateStore)}, with the given options and watch dispatcher. Takes a few
-     * seconds per million records. The caller keeps ownership of the store, and closes it after the
+     * seconds per million records that are not in an index checkpoint. The caller keeps ownership of the store, and closes it after the
      * state machine.
      *
      * @param dispatcher runs the short tasks that deliver watch events; must run them promptly and
@@ -203,6 +205,9 @@ public final class StateWriter extends StateReader implements AutoCloseable {
                 state.store.commit(batch, state.snapshot.applied(), durability);
         writer.onCommitted();
         compactor.committed();
+        if (durability == StateStore.Durability.SYNC) {
+            state.components.checkpointer().onSync(commitFuture);
+        }
         if (finishedRevision > committedCompactRevision) {
             committedCompactRevision = finishedRevision;
             commitFuture.whenComplete((done, thrown) -> {
@@ -230,6 +235,21 @@ public final class StateWriter extends StateReader implements AutoCloseable {
     /** Returns the approximate heap size of the uncommitted changes. */
     public long uncommittedHeapBytes() {
         return state.components.writer().uncommittedHeapBytes();
+    }
+
+    /**
+     * Starts an index checkpoint if one is due, or adds one that has been written to the pending
+     * batch. Call this between commands, and again whenever a task of the executor has ended.
+     *
+     * @param executor runs tasks that block on disk I/O for seconds
+     * @return whether the caller should now commit with {@link StateStore.Durability#SYNC}, which
+     *     puts the checkpoint into effect
+     */
+    public boolean advanceIndexCheckpoint(Executor executor) {
+        WriteTxn writer = state.components.writer();
+        return state.components
+                .checkpointer()
+                .advance(writer.index(), () -> state.snapshot, writer.batch(), executor);
     }
 
     /** Has all later compactions hashed; see {@link CompactionHashPolicy}. Thread-safe. */
@@ -275,7 +295,7 @@ public final class StateWriter extends StateReader implements AutoCloseable {
     }
 
     /**
-     * Hashes and deletes some records of the running compaction. The deletions are written by the
+     * Hashes or deletes some records of the running compaction. The deletions are written by the
      * next commit. The time taken is proportional to {@code maxRecords}, regardless of the number
      * of keys. Does nothing while {@link #isCompactionBlocked} is true.
      *
@@ -306,12 +326,14 @@ public final class StateWriter extends StateReader implements AutoCloseable {
      * install, or close it to abort.
      */
     public SnapshotInstaller beginInstall(LogPosition position) {
-        return state.store.beginInstall(position);
+        return CheckpointTransfer.receive(
+                state.store.beginInstall(position),
+                state.options.checkpoints().map(CheckpointOptions::store));
     }
 
     /**
      * Durably replaces the state with the snapshot in an installer. Uncommitted changes are
-     * discarded. Reads block meanwhile, for about one second per million records. Watches then
+     * discarded. Reads block while the key index is loaded. Watches then
      * resume after the last revision that they received.
      */
     public void installSnapshot(SnapshotInstaller installer) {
@@ -338,6 +360,7 @@ public final class StateWriter extends StateReader implements AutoCloseable {
     @Override
     public void close() {
         state.components.compactor().close();
+        state.components.checkpointer().close();
         state.watches.close();
         state.v2Store.store().close();
     }

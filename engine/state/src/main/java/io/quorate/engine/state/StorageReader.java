@@ -1,7 +1,9 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.checkpoint.CheckpointTransfer;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.mvcc.IndexSnapshot;
+import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.PartialRevision;
 import io.quorate.spi.storage.ReadView;
 
@@ -16,6 +18,16 @@ public final class StorageReader {
     /** Opens a view of all keyspaces as of the last commit. The caller must close it. */
     public ReadView view() {
         return PartialRevision.hide(state.store.view());
+    }
+
+    /**
+     * Like {@link #view}, with the blocks of the index checkpoint in {@link
+     * Keyspaces#CHECKPOINT_BLOCKS}.
+     */
+    public ReadView snapshotView() {
+        return state.options.checkpoints()
+                .map(options -> CheckpointTransfer.send(view(), options.store()))
+                .orElseGet(this::view);
     }
 
     /**
@@ -45,6 +57,7 @@ public final class StorageReader {
     public long quotaBytes() {
         long retainedBytes =
                 state.components.compactor().retainedTombstoneBytes()
+ + state.components.checkpointer().tombstoneLog().bytes()
                         + state.v2Store.store().historyRecordBytes();
         return Math.max(0, state.store.sizeInUse() - retainedBytes);
     }

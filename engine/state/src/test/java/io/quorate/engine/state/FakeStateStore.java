@@ -1,5 +1,6 @@
 package io.quorate.engine.state;
 
+import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -30,6 +31,9 @@ public final class FakeStateStore implements StateStore {
     private boolean diskFull;
     private boolean syncsFail;
     private final AtomicInteger openViews = new AtomicInteger();
+
+    /** The number of records of the key keyspace that cursors have visited. */
+    public final AtomicInteger scannedRecords = new AtomicInteger();
 
     /** Returns the store as it would be after a power loss, with only the synced commits. */
     synchronized FakeStateStore crash() {
@@ -175,7 +179,8 @@ public final class FakeStateStore implements StateStore {
             NavigableMap<byte[], byte[]> map = map(keyspace);
             if (from != null) map = map.tailMap(from, true);
             if (to != null) map = map.headMap(to, false);
-            return new MapCursor((descending ? map.descendingMap() : map).entrySet().iterator());
+            var entries = (descending ? map.descendingMap() : map).entrySet().iterator();
+            return new MapCursor(entries, keyspace.equals(Keyspaces.KEY) ? scannedRecords : new AtomicInteger());
         }
 
         private NavigableMap<byte[], byte[]> map(Keyspace keyspace) {
@@ -193,9 +198,11 @@ public final class FakeStateStore implements StateStore {
 
     private static final class MapCursor implements Cursor {
         private final Iterator<Map.Entry<byte[], byte[]>> entries;
+        private final AtomicInteger visited;
         private Map.Entry<byte[], byte[]> current;
 
-        MapCursor(Iterator<Map.Entry<byte[], byte[]>> entries) {
+        MapCursor(Iterator<Map.Entry<byte[], byte[]>> entries, AtomicInteger visited) {
+            this.visited = visited;
             this.entries = entries;
         }
 
@@ -203,6 +210,7 @@ public final class FakeStateStore implements StateStore {
         public boolean next() {
             if (!entries.hasNext()) return false;
             current = entries.next();
+            visited.incrementAndGet();
             return true;
         }
 

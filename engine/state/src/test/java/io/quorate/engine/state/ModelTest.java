@@ -25,7 +25,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import io.quorate.spi.storage.tck.SimulatedDisk;
+import io.quorate.engine.state.checkpoint.CheckpointFiles;
+import io.quorate.engine.state.checkpoint.CheckpointOptions;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -33,7 +39,7 @@ import java.util.function.Supplier;
 
 /**
  * Model-based test: runs random commands and reads against both the state machine and a {@link
- * ReferenceModel}, and compares every result. Commits, crashes and compaction steps occur at random
+ * ReferenceModel}, and compares every result. Commits, crashes, compaction steps and index checkpoints occur at random
  * points.
  *
  * <p>A failure prints its seed. Use {@code -Dquorate.state.seed=N} to replay it, and {@code
@@ -54,6 +60,8 @@ class ModelTest {
     private StateStore store;
     private StateWriter state;
     private ReferenceModel model;
+    private SimulatedDisk checkpointDisk;
+    private final Queue<Runnable> checkpointTasks = new ArrayDeque<>();
 
     /** All commands, starting at index 1, for replay after a crash. */
     private final List<Command> log = new ArrayList<>();
@@ -92,6 +100,7 @@ class ModelTest {
         model = new ReferenceModel();
         requestGenerator = new RandomRequests(random);
         log.clear();
+        checkpointDisk = new SimulatedDisk();
         store = backend.open(runDirectory, backgroundExecutor);
         openStateMachine();
         for (int step = 0; step < STEPS; step++) runRandomStep();
@@ -118,6 +127,7 @@ class ModelTest {
 
     private void runRandomStep() {
         int roll = random.nextInt(100);
+        if (roll < 10) advanceCheckpoint();
         if (roll < 50) applyAndCompare(requestGenerator.command(model));
         else if (roll < 85) readAndCompare();
         else if (roll < 90) state.compactStep(1 + random.nextInt(10));
@@ -125,6 +135,11 @@ class ModelTest {
         else if (roll < 98) commit(Durability.LAZY);
         else if (roll < 99) crashAndReplay();
         else hashAndCompare();
+    }
+
+    private void advanceCheckpoint() {
+        if (checkpointTasks.isEmpty()) state.advanceIndexCheckpoint(checkpointTasks::add);
+        else checkpointTasks.remove().run();
     }
 
     private void applyAndCompare(Command command) {
@@ -213,9 +228,9 @@ class ModelTest {
 
     private void openStateMachine() {
         // Use tiny caches, so that reads also go to the store.
-        state =
-                StateWriter.open(
-                        store, new StateOptions(random.nextInt(2000), random.nextInt(2000)));
+        var options = new StateOptions(random.nextInt(2000), random.nextInt(2000));
+        var files = new CheckpointFiles(checkpointDisk, Path.of("/index"), Optional.empty());
+        state = StateWriter.open(store, options.withCheckpoints(Optional.of(new CheckpointOptions(files, 40, 0))));
     }
 
     private interface Operation {

@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -28,7 +29,7 @@ import java.util.function.LongSupplier;
 /**
  * The event loop that applies committed entries to the state machine. It commits each batch before
  * it completes the proposals in it, so callers read their own writes. Between batches it runs
- * compaction in bounded steps.
+ * compaction in bounded steps, and starts and commits checkpoints of the key index.
  *
  * <p>If a commit fails because the disk is full, the applied changes stay in memory. Reads see them
  * and their proposals complete, because the entries are durable in the log. The NOSPACE alarm can
@@ -50,6 +51,7 @@ public final class ApplyLoop implements EventLoop {
     private final LongSupplier nanoTime;
     private final Workers workers;
     private final Consumer<Command> reclaimSpace = this::reclaimSpaceFor;
+    private final Executor indexCheckpointExecutor = this::runIndexCheckpointTask;
     private final AtomicBoolean progressed = new AtomicBoolean();
 
     private boolean stopping;
@@ -152,6 +154,9 @@ public final class ApplyLoop implements EventLoop {
                 if (canCompact()) {
                     compact(nanoTime.getAsLong() - start);
                 }
+                if (!commitDeferred && state.advanceIndexCheckpoint(indexCheckpointExecutor)) {
+                    commitDeferred = !checkpointer.flush(state);
+                }
                 spaceAlarm.checkMemory();
                 checkpointer.reportBufferSpace(state);
             }
@@ -192,6 +197,15 @@ public final class ApplyLoop implements EventLoop {
         }
     }
 
+    private void runIndexCheckpointTask(Runnable task) {
+        workers.executeLong(
+                "index-checkpoint",
+                () -> {
+                    task.run();
+                    mailbox.post(Signal.WAKE_UP);
+                });
+    }
+
     /** Deletes compacted history until there is room for a command. This delays all entries. */
     private void reclaimSpaceFor(Command command) {
         while (!commitDeferred && !stopRequested && compaction.mustReclaimBefore(command)) {
@@ -228,6 +242,7 @@ public final class ApplyLoop implements EventLoop {
                     raft.post(new RaftEvent.SnapshotInstalled(state.applied()));
                 }
                 case Signal.STOP -> stopping = true;
+                case Signal.WAKE_UP -> {}
                 case Signal.RESUME_COMPACTION -> compactionPaused = false;
                 case Signal.RETRY_COMMIT -> commitDeferred = !checkpointer.retry(state);
             }
@@ -292,6 +307,7 @@ public final class ApplyLoop implements EventLoop {
 
     private enum Signal implements Work {
         STOP,
+        WAKE_UP,
         RESUME_COMPACTION,
         RETRY_COMMIT
     }

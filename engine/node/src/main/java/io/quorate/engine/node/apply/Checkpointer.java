@@ -19,8 +19,8 @@ import java.util.function.LongSupplier;
 /**
  * Decides when to flush the state store to disk so that the log can be compacted. A checkpoint is
  * due after enough entries and bytes have been applied (a small flush costs as much as a large
- * one), or earlier if the log exceeds its size limit or would take long to replay. At most one
- * flush is in progress, and applying continues meanwhile.
+ * one), or earlier if the log exceeds its size limit or would take long to replay. None is due
+ * while a flush is in progress, and applying continues meanwhile.
  *
  * <p>Confined to the apply thread, except for the completion of a flush.
  */
@@ -96,8 +96,8 @@ public final class Checkpointer {
                         Math.max(
                                 Configuration.DEFAULT.get(SNAPSHOT_COUNT),
                                 config.memory().storageBytes() / STORAGE_BYTES_PER_ENTRY));
-        this.checkpointBytes = config.checkpointBytes();
-        this.maxLogBytes = config.maxLogBytes();
+        this.checkpointBytes = config.storage().checkpointBytes();
+        this.maxLogBytes = config.storage().maxLogBytes();
         this.maxUncommittedBytes = maxUncommittedBytes;
         this.logSizeBytes = logSizeBytes;
         this.nanoTime = nanoTime;
@@ -131,6 +131,15 @@ public final class Checkpointer {
      */
     boolean commitLazily(StateWriter state) {
         return commit(state, false);
+    }
+
+    /**
+     * Commits the applied changes and starts a checkpoint, even if one is in progress.
+     *
+     * @return false if the disk is full
+     */
+    boolean flush(StateWriter state) {
+        return commit(state, true);
     }
 
     /**

@@ -18,10 +18,12 @@ import java.util.function.LongSupplier;
  *
  * <pre>
  * pressure   readers of compacted revisions   compaction runs
- * NONE       are awaited (PinTimeout)         as CompactionPacer allows
+ * NONE       are awaited (PinTimeout)         with the pauses of CompactionThrottle
  * HIGH       are awaited briefly              without pauses, for as long as entries took
  * CRITICAL   are aborted                      before any entry that adds data is applied
  * </pre>
+ *
+ * <p>A compaction that another one is waiting for runs as under high pressure, but awaits readers.
  *
  * <p>Confined to the apply thread.
  */
@@ -29,36 +31,35 @@ public final class CompactionScheduler {
     /** Limits the time for which compaction delays entries under high pressure. */
     private static final long MAX_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** Entries are applied between steps, so a write waits for a millisecond or two. */
+    private static final int MAX_STEP_RECORDS = 128;
+
     private final StateWriter state;
     private final PinTimeout pinTimeout;
-    private final CompactionPacer pacer;
+    private final CompactionThrottle throttle;
     private final BackendQuota quota;
     private final StateMemoryLimit stateMemory;
     private final ApplyObserver observer;
     private final LongSupplier nanoTime;
 
-    private boolean pacing;
+    private int batchRecords;
+
+    /** The applied index when the current batch began. */
+    private long batchStartIndex;
+
     private boolean scanning;
     private long scanStartNanos;
 
-    /**
-     * Creates a scheduler.
-     *
-     * @param readCount supplies the number of reads that this member has served
-     */
     public CompactionScheduler(
             StateWriter state,
             CompactionThrottle throttle,
             BackendQuota quota,
             StateMemoryLimit stateMemory,
             ApplyObserver observer,
-            LongSupplier readCount,
             LongSupplier nanoTime) {
         this.state = state;
         this.pinTimeout = new PinTimeout(state);
-        this.pacer =
-                new CompactionPacer(
-                        throttle, () -> state.applied().index() + readCount.getAsLong());
+        this.throttle = throttle;
         this.quota = quota;
         this.stateMemory = stateMemory;
         this.observer = observer;
@@ -69,7 +70,7 @@ public final class CompactionScheduler {
     boolean isUrgent() {
         return state.kv().isCompactionPending()
                 && !pinTimeout.isWaiting()
-                && pressure() != SpacePressure.NONE;
+                && (state.isCompactionBehind() || pressure() != SpacePressure.NONE);
     }
 
     /**
@@ -122,20 +123,15 @@ public final class CompactionScheduler {
     /** Runs a step unless readers block it, and returns the pause that should follow. */
     private long step(boolean urgent, Runnable commit) {
         long start = nanoTime.getAsLong();
-        if (!pacing) pacer.start(start);
-        pacing = true;
+        if (!scanning && !pinTimeout.isWaiting()) startBatch();
         if (pinTimeout.isBlocked(start, urgent)) return PinTimeout.POLL_NANOS;
         if (!scanning) scanStartNanos = start;
-        // Under an alarm there are no writes to protect, and recovery waits for the compaction.
-        boolean unpaced = urgent || !state.alarms().isEmpty();
-        boolean behind = state.isCompactionBehind();
-        Optional<CompactionReport> report =
-                state.compactStep(pacer.beginStep(start, unpaced || behind));
+        int records = Math.min(MAX_STEP_RECORDS, throttle.batchLimit() - batchRecords);
+        Optional<CompactionReport> report = state.compactStep(records);
         commit.run();
         long now = nanoTime.getAsLong();
         observer.onCompactionStep(now - start);
         scanning = report.isEmpty();
-        pacing = state.kv().isCompactionPending();
         if (report.isPresent()) {
             observer.onCompacted(
                     report.get(),
@@ -144,7 +140,16 @@ public final class CompactionScheduler {
                     state.storage().sizeInUse());
             return 0;
         }
-        long pauseNanos = pacer.endStep(now, now - start, behind);
-        return unpaced ? 0 : pauseNanos;
+        batchRecords += records;
+        if (batchRecords < throttle.batchLimit()) return 0;
+        // Under an alarm there are no writes to protect, and recovery waits for the compaction.
+        boolean hasWrites = state.applied().index() != batchStartIndex && state.alarms().isEmpty();
+        startBatch();
+        return hasWrites && !isUrgent() ? throttle.pause().toNanos() : 0;
+    }
+
+    private void startBatch() {
+        batchRecords = 0;
+        batchStartIndex = state.applied().index();
     }
 }

@@ -8,17 +8,13 @@ import io.quorate.engine.node.settings.Configuration;
 import java.time.Duration;
 
 /**
- * Throttles compaction. While the member serves requests, it runs in steps with pauses between
- * them, which leave CPU and disk to those requests.
+ * Throttles compaction. While the member applies writes, it pauses after each batch, which leaves
+ * CPU and disk to those writes.
  *
- * @param batchLimit the maximum number of records that one step reads or deletes; at least 1
- * @param pause the minimum pause after a step, or zero for none. It is extended to {@link
- *     #PAUSE_FACTOR} times the duration of the step, unless another compaction is waiting
+ * @param batchLimit the number of records in a batch; at least 1
+ * @param pause the pause after a batch, or zero for none
  */
 public record CompactionThrottle(int batchLimit, Duration pause) {
-
-    static final int PAUSE_FACTOR = 8;
-
     public CompactionThrottle {
         if (batchLimit < 1) {
             throw new IllegalArgumentException("batch limit must be at least 1: " + batchLimit);
@@ -35,17 +31,5 @@ public record CompactionThrottle(int batchLimit, Duration pause) {
         if (batchLimit <= 0) batchLimit = Configuration.DEFAULT.get(COMPACTION_BATCH_LIMIT);
         if (pause.isZero()) pause = Configuration.DEFAULT.get(COMPACTION_SLEEP_INTERVAL);
         return new CompactionThrottle(batchLimit, pause.isNegative() ? Duration.ZERO : pause);
-    }
-
-    /**
-     * Returns the pause in nanoseconds after a step of the given duration.
-     *
-     * @param backlogged whether another compaction is waiting; if writes permanently outpaced
-     *     compaction, the disk would fill up
-     */
-    public long pauseNanos(long stepNanos, boolean backlogged) {
-        return pause.isZero() || backlogged
-                ? pause.toNanos()
-                : Math.max(pause.toNanos(), PAUSE_FACTOR * stepNanos);
     }
 }

@@ -10,10 +10,12 @@ import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.state.checkpoint.CheckpointOptions;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What a node is started with: the settings, and the values that the server derives from discovery,
@@ -23,22 +25,28 @@ import java.util.Map;
  * @param initialCluster peer URLs by member name, used only with a new data directory; this member
  *     is identified by its URLs, or else by its name
  * @param clusterToken the initial cluster token, which distinguishes clusters with the same URLs
- * @param checkpointBytes the minimum total size of the entries between two checkpoints
- * @param maxLogBytes the log size in bytes that triggers an early checkpoint
  * @param memory the memory budget, which the node shares with the member's services
- * @param stateInHeap whether the state store keeps its data on the heap, so that it counts against
- *     the state share
  */
 public record NodeConfig(
         Configuration settings,
         List<String> peerUrls,
         Map<String, List<String>> initialCluster,
         String clusterToken,
-        long checkpointBytes,
-        long maxLogBytes,
-        MemoryBudget memory,
-        boolean stateInHeap) {
+        Storage storage,
+        MemoryBudget memory) {
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * What depends on the storage plugins.
+     *
+     * @param checkpointBytes the minimum total size of the entries between two checkpoints of the
+     *     state store
+     * @param maxLogBytes the log size in bytes that triggers an early checkpoint
+     * @param stateInHeap whether the state store keeps its data on the heap, so that it counts
+     *     against the state share
+     * @param indexCheckpoints empty if the key index is rebuilt at each start
+     */
+    public record Storage(long checkpointBytes, long maxLogBytes, boolean stateInHeap, Optional<CheckpointOptions> indexCheckpoints) {}
 
     /**
      * Returns a configuration with a new memory budget. Checkpoints depend on the entry count only.
@@ -52,10 +60,7 @@ public record NodeConfig(
                 peerUrls,
                 initialCluster,
                 settings.get(INITIAL_CLUSTER_TOKEN),
-                0,
-                settings.get(BACKUP_MAX_LOG_SIZE),
-                MemoryBudget.ofMaxHeap(),
-                false);
+new Storage(0, settings.get(BACKUP_MAX_LOG_SIZE), false, Optional.empty()), MemoryBudget.ofMaxHeap());
     }
 
     /** Returns the configuration of a single-member cluster with etcd's defaults. */
@@ -84,16 +89,19 @@ public record NodeConfig(
         return with(settings, other);
     }
 
+    /** Returns a copy that checkpoints the key index. */
+    public NodeConfig with(CheckpointOptions indexCheckpoints) {
+        var newStorage = new Storage(storage.checkpointBytes, storage.maxLogBytes, storage.stateInHeap, Optional.of(indexCheckpoints));
+        return new NodeConfig(settings, peerUrls, initialCluster, clusterToken, newStorage, memory);
+    }
+
     private NodeConfig with(Configuration newSettings, MemoryBudget newMemory) {
         return new NodeConfig(
                 newSettings,
                 peerUrls,
                 initialCluster,
                 clusterToken,
-                checkpointBytes,
-                maxLogBytes,
-                newMemory,
-                stateInHeap);
+storage, newMemory);
     }
 
     /** Returns the interval of Raft's logical clock, which is the heartbeat interval. */

@@ -26,7 +26,7 @@ public final class LogCompactor {
     public LogCompactor(NodeConfig config, LogSubscriber subscriber) {
         this(
                 config.get(SNAPSHOT_CATCHUP_ENTRIES),
-                config.maxLogBytes(),
+                config.storage().maxLogBytes(),
                 subscriber,
                 config.memory().storageBytes() / STORAGE_BYTES_PER_ENTRY);
     }

@@ -15,6 +15,11 @@ public interface Workers {
     /** Runs a short task asynchronously. Tasks may run concurrently. */
     void execute(String name, Runnable task);
 
+    /** Runs a task that may compute or block on disk I/O for seconds. */
+    default void executeLong(String name, Runnable task) {
+        execute(name, task);
+    }
+
     /** Runs a short task asynchronously after a delay in nanoseconds. */
     void executeAfter(long nanos, String name, Runnable task);
 
@@ -25,7 +30,7 @@ public interface Workers {
     }
 
     /**
-     * Returns an implementation with one platform thread per loop and one virtual thread per task.
+     * Returns an implementation with one platform thread per loop and long task, and one virtual thread per short task.
      */
     static Workers threads() {
         return new Workers() {
@@ -37,6 +42,11 @@ public interface Workers {
             @Override
             public void execute(String name, Runnable task) {
                 Thread.ofVirtual().name(name).start(task);
+            }
+
+            @Override
+            public void executeLong(String name, Runnable task) {
+                Thread.ofPlatform().daemon().name(name).start(task);
             }
 
             @Override

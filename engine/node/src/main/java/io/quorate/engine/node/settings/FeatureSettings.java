@@ -37,9 +37,7 @@ public final class FeatureSettings {
                     .trait(Trait.FORMERLY_EXPERIMENTAL)
                     .help(
                             "Pause between compaction batches.",
-                            "Unless another compaction is waiting, the pause is at least eight"
-                                    + " times the duration of the batch. A member that is idle or"
-                                    + " short of space does not pause. A negative value disables"
+                            "A member that applies no writes, is short of space or has another compaction waiting does not pause. A negative value disables"
                                     + " it.");
 
     public static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION =

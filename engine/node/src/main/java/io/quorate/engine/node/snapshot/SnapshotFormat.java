@@ -23,7 +23,7 @@ public interface SnapshotFormat {
 
                 @Override
                 public void write(ReadView view, OutputStream body) throws IOException {
-                    SnapshotStreamCodec.write(view, body);
+                    SnapshotStreamCodec.writeWithIndexCheckpoint(view, body);
                 }
 
                 @Override

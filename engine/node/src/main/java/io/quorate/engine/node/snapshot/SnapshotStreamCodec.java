@@ -20,11 +20,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Streams a complete state in a format that is independent of the storage backend. Records are
- * sorted by keyspace and key, each encoded as
+ * sorted by keyspace and key, except for the blocks of an index checkpoint, which come first. Each is encoded as
  *
  * <pre>
  * byte   keyspace ID
@@ -46,22 +48,36 @@ public final class SnapshotStreamCodec {
     private static final int HEAP_PER_FIELD_BYTE = 6;
 
     private static final byte[] PROTOCOL_KEY = MetaStore.key(ClusterProtocol.META_KEY);
+    /** The blocks come first, because the sender may replace its checkpoint at any time. */
+    private static final List<Keyspace> WITH_INDEX_CHECKPOINT =
+            Stream.of(List.of(Keyspaces.CHECKPOINT_BLOCKS), Keyspaces.ALL, List.of(Keyspaces.CHECKPOINT))
+                    .flatMap(List::stream).toList();
+
     private static final Map<Integer, Keyspace> KEYSPACES_BY_ID = indexKeyspacesById();
 
     private SnapshotStreamCodec() {}
 
     private static Map<Integer, Keyspace> indexKeyspacesById() {
         Map<Integer, Keyspace> keyspacesById = new HashMap<>();
-        Keyspaces.ALL.forEach(keyspace -> keyspacesById.put(keyspace.id(), keyspace));
+        WITH_INDEX_CHECKPOINT.forEach(keyspace -> keyspacesById.put(keyspace.id(), keyspace));
         return keyspacesById;
     }
 
-    /** Writes all records of a view. */
+    /** Writes the replicated state of a view. */
     public static void write(ReadView view, OutputStream target) throws IOException {
+        write(view, Keyspaces.ALL, target);
+    }
+
+    /** Writes the replicated state of a view and its index checkpoint, for another member. */
+    static void writeWithIndexCheckpoint(ReadView view, OutputStream target) throws IOException {
+        write(view, WITH_INDEX_CHECKPOINT, target);
+    }
+
+    private static void write(ReadView view, List<Keyspace> keyspaces, OutputStream target) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
         long recordCount = 0;
         var fairYield = new FairYield();
-        for (Keyspace keyspace : Keyspaces.ALL) {
+        for (Keyspace keyspace : keyspaces) {
             try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                 while (cursor.next()) {
                     out.writeByte(keyspace.id());

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** Opens the plugins that backups use, for the server and for the offline tools. */
 public final class BackupPlugins {
@@ -91,16 +92,20 @@ public final class BackupPlugins {
      */
     public static BackupDecorator decorator(
             PluginRegistry registry, String name, Map<String, Map<String, String>> settings) {
-        StorageDecoratorProvider provider = registry.storageDecorators().find(name);
-        var values =
-                new Settings("storage decorator " + name, settings.getOrDefault(name, Map.of()));
-        return PluginCalls.configure(
-                        "storage decorator",
-                        provider,
-                        () -> provider.create(values).backupDecorator())
+        return findDecorator(registry, name, settings)
                 .orElseThrow(() ->
                         new ConfigException(
                                 "the storage decorator \"%s\" does not support backups, which would bypass it; remove --backup-url, or install a version of the plugin that supports them"
                                         .formatted(name)));
+    }
+
+    /** Like {@link #decorator}, but returns empty if the decorator does not support backups. */
+    public static Optional<BackupDecorator> findDecorator(
+            PluginRegistry registry, String name, Map<String, Map<String, String>> settings) {
+        StorageDecoratorProvider provider = registry.storageDecorators().find(name);
+        var values =
+                new Settings("storage decorator " + name, settings.getOrDefault(name, Map.of()));
+        return PluginCalls.configure(
+                "storage decorator", provider, () -> provider.create(values).backupDecorator());
     }
 }

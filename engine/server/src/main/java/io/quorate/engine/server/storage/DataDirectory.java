@@ -184,6 +184,7 @@ public final class DataDirectory {
         Path log = logDir.toAbsolutePath().normalize();
         if (Stream.of(
                         "member/state",
+                        "member/index",
                         "member/snap",
                         PROXY_DIR_NAME,
                         StagedDataDirectory.STAGING_DIR_NAME)

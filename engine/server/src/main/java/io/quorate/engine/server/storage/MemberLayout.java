@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
  * member/descriptor   Quorate: {@link MemberDescriptor}
  * member/identity     Quorate: {@link IdentityFile}
  * member/state/       Quorate: the state store
+ * member/index/       Quorate: {@link IndexCheckpoints}
  * member/log/         Quorate: the Raft log, unless it is in the WAL directory
  * member/snap/        etcd's database and snapshot files, or {@link EtcdGuard}
  * member/wal/         the default WAL directory: etcd's WAL, or {@link EtcdGuard}
@@ -47,6 +48,10 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
 
     public Path stateDir() {
         return ServerConfig.stateDir(dataDir);
+    }
+
+    public Path indexDir() {
+        return memberDir().resolve("index");
     }
 
     public Path snapDir() {

@@ -199,6 +199,8 @@ public final class MemberReplacement implements AutoCloseable {
             moveContents(directory.resolve(INCOMING), directory);
             if (Files.exists(directory.resolve(backup))) collectBackup(directory, backup);
         }
+        // The new state store refers to no checkpoint, and may be encrypted differently.
+        DurableFiles.deleteTree(layout.indexDir());
         if (kind == Kind.ROLLBACK) {
             Files.delete(MemberDescriptor.file(layout.memberDir()));
             DurableFiles.syncDirectory(layout.memberDir());

@@ -2,6 +2,7 @@ package io.quorate.engine.server.plugin;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.engine.state.StateWriter;
@@ -28,6 +29,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.io.IOException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import io.quorate.engine.state.StateOptions;
+import io.quorate.engine.state.checkpoint.CheckpointFiles;
+import io.quorate.engine.state.checkpoint.CheckpointOptions;
+import io.quorate.engine.state.checkpoint.CheckpointStore;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -37,7 +45,7 @@ import java.util.stream.Stream;
 /**
  * Crash-tests the state machine on every pair of log and state plugins. Power is cut at successive
  * I/O calls: between a log write and its fsync, between fsync and apply, between apply and commit,
- * and during batched compaction, defragmentation, log truncation and recovery itself.
+ * and during batched compaction, index checkpoints, defragmentation, log truncation and recovery itself.
  *
  * <p>After each restart, the state must match an in-memory state machine that applied the surviving
  * log, by HashKV, revision and compact revision. Every acknowledged write must be present exactly
@@ -118,6 +126,7 @@ class CrashMatrixIT {
         private final StorageProvider stateProvider;
         private final Random random;
         private final List<byte[]> entries = new ArrayList<>(); // entry i is at position i - 1
+        private final Queue<Runnable> checkpointTasks = new ConcurrentLinkedQueue<>();
         private int acknowledgedCount;
         private long revision = 1;
         private long compactRevision = -1;
@@ -138,7 +147,8 @@ class CrashMatrixIT {
             try {
                 log = logProvider.openLog(env(LOG_DIR, disk, logProvider, Part.LOG));
                 store = stateProvider.openState(env(STATE_DIR, disk, stateProvider, Part.STATE));
-                state = StateWriter.open(store);
+                var checkpoints = new CheckpointOptions(new IntactCheckpoints(disk), 10, 0);
+                state = StateWriter.open(store, StateOptions.DEFAULT.withCheckpoints(Optional.of(checkpoints)));
                 StateWriter oracle = recover(log, state);
                 for (int i = 1; i <= STEPS; i++) {
                     runRandomStep(log, state, oracle);
@@ -187,6 +197,8 @@ class CrashMatrixIT {
         }
 
         private void runRandomStep(RaftLog log, StateWriter state, StateWriter oracle) {
+            if (checkpointTasks.isEmpty()) state.advanceIndexCheckpoint(checkpointTasks::add);
+            else checkpointTasks.remove().run();
             int roll = random.nextInt(100);
             if (roll < 50) propose(log, state, oracle, 1 + random.nextInt(4));
             else if (roll < 70) state.compactStep(1 + random.nextInt(6));
@@ -272,6 +284,38 @@ class CrashMatrixIT {
             if (state.kv().compactRevision() < state.revision()) {
                 assertEquals(oracle.kv().hashKv(0), state.kv().hashKv(0));
             }
+        }
+    }
+
+    /** Fails the test where a member would rebuild its index because its checkpoint is damaged. */
+    private record IntactCheckpoints(SimulatedDisk disk, CheckpointStore files) implements CheckpointStore {
+        IntactCheckpoints(SimulatedDisk disk) {
+            this(disk, new CheckpointFiles(disk, Path.of("/simulated/index"), Optional.empty()));
+        }
+
+        @Override
+        public Reader open(long id) throws IOException {
+            try (Reader reader = files.open(id)) {
+                assertNotNull(reader.read(), "the checkpoint is empty");
+            } catch (IOException e) {
+                if (!disk.isPoweredOff()) throw new AssertionError("the checkpoint is damaged", e);
+            }
+            return files.open(id);
+        }
+
+        @Override
+        public Writer create() throws IOException {
+            return files.create();
+        }
+
+        @Override
+        public List<Long> list() throws IOException {
+            return files.list();
+        }
+
+        @Override
+        public void delete(long id) throws IOException {
+            files.delete(id);
         }
     }
 

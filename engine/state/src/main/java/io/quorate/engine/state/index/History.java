@@ -1,5 +1,8 @@
 package io.quorate.engine.state.index;
 
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
 import java.util.Arrays;
 
 /**
@@ -34,6 +37,26 @@ final class History {
         return index == 0 ? newestBlock : fullBlocks[index - 1];
     }
 
+    /** Writes the number of blocks, and the blocks. */
+    void writeTo(DataOutput out) throws IOException {
+        out.writeInt(blockCount());
+        for (int i = 0; i < blockCount(); i++) IndexCodec.writeBytes(out, block(i));
+    }
+
+    static History read(DataInput in) throws IOException {
+        int count = in.readInt();
+        if (count == 0) return EMPTY;
+        byte[] newestBlock = IndexCodec.readBytes(in);
+        byte[][] blocks = new byte[count - 1][];
+        for (int i = 0; i < blocks.length; i++) blocks[i] = IndexCodec.readBytes(in);
+        return of(newestBlock, blocks);
+    }
+
+    private static History of(byte[] newestBlock, byte[][] fullBlocks) {
+        long fullBlockBytes = Arrays.stream(fullBlocks).mapToLong(History::heapBytes).sum();
+        return new History(newestBlock, fullBlocks, fullBlockBytes);
+    }
+
     long heapBytes() {
         return blockCount() == 0 ? 0 : OVERHEAD_BYTES + heapBytes(newestBlock) + fullBlockBytes;
     }
@@ -64,8 +87,7 @@ final class History {
         if (last == 0) return new History(Arrays.copyOf(block, end), EMPTY.fullBlocks, 0);
         byte[][] blocks = Arrays.copyOf(fullBlocks, last);
         blocks[last - 1] = Arrays.copyOf(block, end);
-        return new History(
-                newestBlock, blocks, Arrays.stream(blocks).mapToLong(History::heapBytes).sum());
+        return of(newestBlock, blocks);
     }
 
     /**

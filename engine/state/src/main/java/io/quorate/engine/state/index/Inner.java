@@ -10,7 +10,7 @@ import java.util.Arrays;
  */
 final class Inner extends Node {
     /** This object, its search prefixes and the headers of their arrays. */
-    private static final int OVERHEAD_BYTES = 136;
+    private static final int OVERHEAD_BYTES = 144;
 
     /** The references to a child and its separator, and the separator's search prefix. */
     private static final int CHILD_BYTES = 16;
@@ -42,6 +42,7 @@ final class Inner extends Node {
         liveKeys = original.liveKeys;
         heapBytes = original.heapBytes;
         revision = original.revision;
+        garbageRevision = original.garbageRevision;
     }
 
     /** Returns this node if it may be mutated in the given epoch, and otherwise a copy. */
@@ -106,6 +107,14 @@ final class Inner extends Node {
             heapBytes += CHILD_BYTES + child.heapBytes;
         }
         for (byte[] separator : separators) heapBytes += HeapSize.ofArray(separator.length);
+        garbageRevision = findGarbageRevision();
+    }
+
+    /** Returns the lowest garbage revision of the children. */
+    long findGarbageRevision() {
+        long lowest = KeyIndex.NO_GARBAGE;
+        for (Node child : children) lowest = Math.min(lowest, child.garbageRevision);
+        return lowest;
     }
 
     @Override

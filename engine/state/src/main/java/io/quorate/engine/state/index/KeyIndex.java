@@ -18,14 +18,21 @@ import java.util.Arrays;
  *
  * <p>Each node counts the live keys in its subtree, that is, those not deleted at the newest
  * revision. Counting a range at that revision takes two descents, regardless of the size of the
- * range. Each node also knows the heap usage of its subtree.
+ * range. Each node also knows the heap usage of its subtree, and the lowest revision at which a
+ * compaction removes a version from it, so compaction visits no other subtrees.
  */
 public final class KeyIndex {
     /** Maximum number of keys in a leaf, or of children in an inner node. */
-    private static final int NODE_CAPACITY = 64;
+    static final int NODE_CAPACITY = 64;
 
     /** Upper bound on the tree height; more levels would need an impossible number of keys. */
     private static final int MAX_DEPTH = 32;
+
+    /** The {@link Node#garbageRevision} of a subtree that no compaction changes. */
+    static final long NO_GARBAGE = Long.MAX_VALUE;
+
+    /** A key of this length counts as one more {@linkplain #changes change}. */
+    private static final int KEY_BYTES_PER_CHANGE = 256;
 
     private final RecordCache cache;
     private Node root;
@@ -44,10 +51,25 @@ public final class KeyIndex {
 
     private int depth;
 
+    private long changes;
+
     /** Creates an empty index whose entries look for their records in the given cache. */
     public KeyIndex(RecordCache cache) {
+        this(cache, new Leaf(cache));
+    }
+
+    /** Creates an index from a tree whose inner nodes belong to epoch 0. */
+    KeyIndex(RecordCache cache, Node root) {
         this.cache = cache;
-        this.root = new Leaf(cache);
+        this.root = root;
+    }
+
+    /**
+     * Returns the number of versions that have been {@linkplain #put added}, in which long keys
+     * count more than once. Apply thread only.
+     */
+    public long changes() {
+        return changes;
     }
 
     /** Returns the current root, whose content is fixed from now on, so it can be published. */
@@ -75,6 +97,8 @@ public final class KeyIndex {
         Leaf.Slot slot = leaf.find(key);
         IndexEntry newest = leaf.get(slot, key);
         IndexEntry entry = factory.create(newest);
+        if (entry == null) return;
+        changes += 1 + key.length / KEY_BYTES_PER_CHANGE;
         Leaf newLeaf =
                 newest == null
                         ? leaf.insert(slot, entry)
@@ -137,6 +161,10 @@ public final class KeyIndex {
             inner.liveKeys += newLeaf.liveKeys - leaf.liveKeys;
             inner.heapBytes += newLeaf.heapBytes - leaf.heapBytes;
             inner.revision = Math.max(inner.revision, newLeaf.revision);
+            inner.garbageRevision =
+                    newLeaf.garbageRevision > leaf.garbageRevision
+                            ? inner.findGarbageRevision()
+                            : Math.min(inner.garbageRevision, newLeaf.garbageRevision);
             path[level] = inner;
             child = inner;
         }
@@ -163,6 +191,20 @@ public final class KeyIndex {
         while (node instanceof Inner inner) node = inner.children[inner.childIndex(key)];
         Leaf leaf = leaf(node);
         return leaf.get(leaf.find(key), key);
+    }
+
+    /**
+     * Returns the newest version of the first key from which a compaction to a revision removes a
+     * version, or null if there is none. Takes logarithmic time.
+     */
+    public static @Nullable IndexEntry firstWithGarbage(Node node, long revision) {
+        if (node.garbageRevision > revision) return null;
+        while (node instanceof Inner inner) {
+            int child = 0;
+            while (inner.children[child].garbageRevision > revision) child++;
+            node = inner.children[child];
+        }
+        return leaf(node).firstWithGarbage(revision);
     }
 
     /** Returns the number of live keys in [from, to). A null bound means unbounded. */
@@ -279,7 +321,7 @@ public final class KeyIndex {
                 * VersionCodec.tombstoneBytes(revision + root.liveKeys, root.liveKeys);
     }
 
-    private static Leaf leaf(Node node) {
+    static Leaf leaf(Node node) {
         if (node instanceof Leaf leaf) return leaf;
         throw new StorageException.CorruptionException(
                 "the key index was not rebuilt after a snapshot install; restart this member",
@@ -289,11 +331,11 @@ public final class KeyIndex {
     /** Creates the next version of a key. */
     public interface VersionFactory {
         /**
-         * Returns the new version. Must not change the index.
+         * Returns the new version, or null to add none. Must not change the index.
          *
          * @param newest the current newest version, or null for a new key
          */
-        IndexEntry create(@Nullable IndexEntry newest);
+        @Nullable IndexEntry create(@Nullable IndexEntry newest);
     }
 
     /** Receives the newest version of each key in a scan. */
@@ -314,6 +356,11 @@ public final class KeyIndex {
 
         /** No version in this subtree has a higher main revision. */
         long revision;
+
+        /**
+         * The lowest revision at which a version in this subtree is superseded, or is a tombstone.
+         */
+        long garbageRevision = NO_GARBAGE;
 
         Node() {}
 

@@ -7,6 +7,9 @@ import io.quorate.engine.state.index.KeyIndex.Visitor;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -43,7 +46,7 @@ final class Leaf extends Node {
     private static final int MAX_PAGE_BYTES = 2048;
 
     /** This object and its page reference. */
-    private static final int OVERHEAD_BYTES = 64;
+    private static final int OVERHEAD_BYTES = 72;
 
     private static final byte[] EMPTY = {};
 
@@ -74,7 +77,52 @@ final class Leaf extends Node {
 
     private Leaf copy(byte[] data, Overflow overflow, int size, int liveKeys, long newRevision) {
         long maxRevision = Math.max(revision, newRevision);
-        return new Leaf(new AtomicReference<>(data), overflow, size, liveKeys, maxRevision, cache);
+        return new Leaf(new AtomicReference<>(data), overflow, size, liveKeys, maxRevision, cache)
+                .withGarbageAt(garbageRevision);
+    }
+
+    /** Lowers the garbage revision of a leaf that is not in the tree yet, and returns the leaf. */
+    private Leaf withGarbageAt(long mainRevision) {
+        garbageRevision = Math.min(garbageRevision, mainRevision);
+        return this;
+    }
+
+    /** Corrects the garbage revision of a copy that lacks some versions, and returns the copy. */
+    private Leaf withRemainingGarbage() {
+        if (garbageRevision == KeyIndex.NO_GARBAGE) return this;
+        garbageRevision = KeyIndex.NO_GARBAGE;
+        byte[] data = page();
+        for (int i = 0, offset = 0; i < size; i++, offset = next(data, offset)) {
+            withGarbageAt(garbageRevision(data, i, offset));
+        }
+        return this;
+    }
+
+    /** Returns the lowest revision at which a compaction removes the oldest version of a slot. */
+    private long garbageRevision(byte[] data, int index, int offset) {
+        History history = overflow.history(index);
+        VersionCodec oldest = null;
+        long successorRevision = KeyIndex.NO_GARBAGE;
+        // The two oldest versions are in the last two blocks. Block -1 is the one in the page.
+        for (int i = Math.max(-1, history.blockCount() - 2); i < history.blockCount(); i++) {
+            byte[] block = i < 0 ? data : history.block(i);
+            int end = i < 0 ? next(data, offset) : block.length;
+            for (int at = i < 0 ? versions(data, offset) : 0; at < end; at = oldest.end) {
+                if (oldest != null) successorRevision = oldest.mainRevision;
+                oldest = new VersionCodec(block, at);
+            }
+        }
+        return requireNonNull(oldest).tombstone ? oldest.mainRevision : successorRevision;
+    }
+
+    /** Returns the first key with garbage at a revision, which must exist. */
+    IndexEntry firstWithGarbage(long compactRevision) {
+        byte[] data = page();
+        for (int i = 0, offset = 0; ; i++, offset = next(data, offset)) {
+            if (garbageRevision(data, i, offset) <= compactRevision) {
+                return entry(data, i, offset, key(i));
+            }
+        }
     }
 
     private byte[] page() {
@@ -221,13 +269,56 @@ final class Leaf extends Node {
         return key;
     }
 
-    private byte[] key(int index) {
+    /** Returns the key of a slot. The caller must not modify it. */
+    byte[] key(int index) {
+        byte[] longKey = overflow.longKey(index);
+        if (longKey != null) return longKey;
         byte[] data = page();
-        byte[] key = EMPTY;
+        byte[] key = new byte[LONG_KEY_BYTES];
+        int length = 0;
         for (int i = 0, offset = 0; i <= index; i++, offset = next(data, offset)) {
-            key = key(data, i, offset, key);
+            int shared = shared(data, offset);
+            length = shared + suffixLength(data, offset);
+            System.arraycopy(data, offset + HEADER_BYTES, key, shared, length - shared);
         }
-        return key;
+        return Arrays.copyOf(key, length);
+    }
+
+    /** Returns a leaf with those keys of this one that follow the given key. */
+    Leaf after(byte[] lastKey) {
+        Leaf rest = this;
+        while (rest.size > 0 && Arrays.compareUnsigned(rest.key(0), lastKey) <= 0) {
+            byte[] first = rest.key(0);
+            rest = rest.remove(rest.find(first), first);
+        }
+        return rest;
+    }
+
+    /**
+     * Writes the page and the overflow. The page may include deletions that are newer than this
+     * leaf.
+     */
+    void writeTo(DataOutput out) throws IOException {
+        IndexCodec.writeBytes(out, page());
+        overflow.writeTo(out);
+    }
+
+    /** Reads what {@link #writeTo} wrote. */
+    static Leaf read(DataInput in, RecordCache cache) throws IOException {
+        byte[] data = IndexCodec.readBytes(in);
+        int size = 0;
+        int liveKeys = 0;
+        long revision = 0;
+        for (int offset = 0; offset < data.length; offset = next(data, offset)) {
+            VersionCodec newest = new VersionCodec(data, versions(data, offset));
+            size++;
+            if (!newest.tombstone) liveKeys++;
+            revision = Math.max(revision, newest.mainRevision);
+        }
+        var page = new AtomicReference<>(data);
+        return new Leaf(page, Overflow.read(in), size, liveKeys, revision, cache)
+                .withGarbageAt(0)
+                .withRemainingGarbage();
     }
 
     /** Returns a copy with a new key, at a slot where it was not found. */
@@ -259,7 +350,8 @@ final class Leaf extends Node {
                 overflow.insert(slot.index, longKey),
                 size + 1,
                 liveKeys + entry.liveCount(),
-                entry.mainRevision);
+                entry.mainRevision)
+                .withGarbageAt(entry.tombstone() ? entry.mainRevision : KeyIndex.NO_GARBAGE);
     }
 
     /**
@@ -288,9 +380,10 @@ final class Leaf extends Node {
         if (deletion && entry.mainRevision > frozenRevision) {
             page.set(data);
             long newRevision = Math.max(revision, entry.mainRevision);
-            return new Leaf(page, overflow, size, newLiveKeys, newRevision, cache);
+            return new Leaf(page, overflow, size, newLiveKeys, newRevision, cache)
+.withGarbageAt(Math.min(garbageRevision, entry.mainRevision));
         }
-        return copy(data, newOverflow, size, newLiveKeys, entry.mainRevision);
+        return copy(data, newOverflow, size, newLiveKeys, entry.mainRevision).withGarbageAt(entry.mainRevision);
     }
 
     /**
@@ -305,7 +398,7 @@ final class Leaf extends Node {
         byte[] data = splice(slot.data, newEnd, end, 0);
         setVersionsLength(data, slot.offset, newEnd - start);
         History history = overflow.history(slot.index).withoutBefore(mainRevision, subRevision);
-        return copy(data, overflow.withHistory(slot.index, history), size, liveKeys, revision);
+        return copy(data, overflow.withHistory(slot.index, history), size, liveKeys, revision).withRemainingGarbage();
     }
 
     private Leaf remove(Slot slot, byte[] key) {
@@ -314,7 +407,7 @@ final class Leaf extends Node {
             data = withShared(data, slot.offset, slot.sharedWithPrevious, key);
         }
         int newLiveKeys = newest(slot.data, slot.offset).tombstone ? liveKeys : liveKeys - 1;
-        return copy(data, overflow.remove(slot.index), size - 1, newLiveKeys, revision);
+        return copy(data, overflow.remove(slot.index), size - 1, newLiveKeys, revision).withRemainingGarbage();
     }
 
     @Override
@@ -345,15 +438,19 @@ final class Leaf extends Node {
         byte[] right = withShared(splice(data, 0, offset, 0), 0, 0, firstRightKey);
         int leftLiveKeys = liveKeysBefore(middle);
         return new Split(
-                copy(left, overflow.slice(0, middle), middle, leftLiveKeys, revision),
-                // The shortest separator will do (Bayer and Unterauer, "Prefix B-trees").
-                Arrays.copyOf(firstRightKey, Arrays.mismatch(lastLeftKey, firstRightKey) + 1),
+                copy(left, overflow.slice(0, middle), middle, leftLiveKeys, revision).withRemainingGarbage(),
+separator(lastLeftKey, firstRightKey),
                 copy(
                         right,
                         overflow.slice(middle, size),
                         size - middle,
                         liveKeys - leftLiveKeys,
-                        revision));
+                        revision).withRemainingGarbage());
+    }
+
+    /** Returns the shortest separator of two leaves (Bayer and Unterauer, "Prefix B-trees"). */
+    static byte[] separator(byte[] lastLeftKey, byte[] firstRightKey) {
+        return Arrays.copyOf(firstRightKey, Arrays.mismatch(lastLeftKey, firstRightKey) + 1);
     }
 
     @Override
@@ -370,7 +467,7 @@ final class Leaf extends Node {
                 overflow.append(size, right.overflow),
                 size + right.size,
                 liveKeys + right.liveKeys,
-                right.revision);
+                right.revision).withGarbageAt(right.garbageRevision);
     }
 
     /**

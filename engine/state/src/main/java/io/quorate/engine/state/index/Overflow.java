@@ -2,7 +2,11 @@ package io.quorate.engine.state.index;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
 import java.util.Arrays;
+import java.util.Objects;
 
 /**
  * The data of a leaf that is too large for its page, by slot: long keys and long histories. Most
@@ -83,6 +87,26 @@ final class Overflow {
         @Nullable Item[] copy = Arrays.copyOf(items, firstSlot + other.items.length);
         System.arraycopy(other.items, 0, copy, firstSlot, other.items.length);
         return of(copy, itemBytes + other.itemBytes);
+    }
+
+    /** Writes the number of slots, and the long key (or no bytes) and the history of each. */
+    void writeTo(DataOutput out) throws IOException {
+        out.writeInt(items.length);
+        for (int slot = 0; slot < items.length; slot++) {
+            IndexCodec.writeBytes(out, Objects.requireNonNullElse(longKey(slot), new byte[0]));
+            history(slot).writeTo(out);
+        }
+    }
+
+    static Overflow read(DataInput in) throws IOException {
+        @Nullable Item[] items = new Item[in.readInt()];
+        for (int slot = 0; slot < items.length; slot++) {
+            byte[] longKey = IndexCodec.readBytes(in);
+            History history = History.read(in);
+            if (longKey.length > 0) items[slot] = new Item(longKey, history);
+            else if (history.blockCount() > 0) items[slot] = new Item(null, history);
+        }
+        return of(items);
     }
 
     private @Nullable Item item(int slot) {

@@ -2,12 +2,14 @@ package io.quorate.engine.state.mvcc;
 
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.RevisionKey;
 
 import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
@@ -19,6 +21,7 @@ final class CompactionHasher {
     private final KeyIndex index;
     private final long previousCompactRevision;
     private final long compactRevision;
+    private final KeyValueCodec codec = new KeyValueCodec();
     private final CRC32C crc = new CRC32C();
 
     /** Whether the compaction keeps any record; computed lazily. */
@@ -37,13 +40,9 @@ final class CompactionHasher {
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * Adds a record.
-     *
-     * @param isNewest whether it is the key's newest version at the compact revision
-     */
-    void add(byte[] revisionKey, byte[] record, boolean isNewest) {
-        if (!shouldHash(revisionKey, isNewest)) return;
+    /** Adds a record. The compaction must not have removed anything from the index yet. */
+    void add(byte[] revisionKey, byte[] record) {
+        if (!shouldHash(revisionKey, record)) return;
         crc.update(revisionKey);
         crc.update(record);
     }
@@ -54,12 +53,19 @@ final class CompactionHasher {
                 (int) crc.getValue(), previousCompactRevision, compactRevision, currentRevision);
     }
 
-    private boolean shouldHash(byte[] revisionKey, boolean isNewest) {
+    private boolean shouldHash(byte[] revisionKey, byte[] record) {
         long mainRevision = RevisionKey.mainRevision(revisionKey);
         if (mainRevision > previousCompactRevision) return true;
         boolean tombstone = RevisionKey.isTombstone(revisionKey);
         if (mainRevision == previousCompactRevision && tombstone) return false;
-        return !keepsAnyRecord() || (!tombstone && isNewest);
+        return !keepsAnyRecord() || (!tombstone && isNewest(revisionKey, record));
+    }
+
+    /** Returns whether a record is the newest version of its key at the compact revision. */
+    private boolean isNewest(byte[] revisionKey, byte[] record) {
+        IndexEntry newest = KeyIndex.get(index.root(), codec.read(record).key());
+        IndexEntry kept = newest == null ? null : newest.newestAt(compactRevision);
+        return kept != null && Arrays.equals(RevisionKey.of(kept), revisionKey);
     }
 
     private boolean keepsAnyRecord() {

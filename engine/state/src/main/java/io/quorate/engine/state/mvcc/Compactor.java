@@ -1,5 +1,7 @@
 package io.quorate.engine.state.mvcc;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.schema.KeyValueCodec;
@@ -15,14 +17,15 @@ import io.quorate.spi.storage.WriteBatch;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 
 /**
- * Performs physical compaction: scans the records up to the compact revision in bounded steps, and
- * deletes those that are no longer readable. Values are read only if the compaction is hashed.
+ * Performs physical compaction: deletes the records that are no longer readable, in bounded steps.
  *
  * <p>After compaction to revision C, each key keeps its newest version at or before C and all later
  * versions. A tombstone before C is deleted too. A tombstone exactly at C stays until the next
@@ -30,47 +33,58 @@ import java.util.concurrent.CompletableFuture;
  * leaves the index at once. A full member could not otherwise free its memory, because a later
  * compaction needs a later revision, and thus a write.
  *
- * <p>The scan is in revision order, which is the storage order. A scan in key order would need a
- * random read for each deleted record.
+ * <p>A compaction runs through the {@linkplain Phase phases} in order. Unless it is hashed, its cost
+ * depends on the garbage and not on the size of the store.
  *
  * <p>Deletions are added to the batch of the next commit. {@code scheduledCompactRev} is committed
  * with the command, and {@code finishedCompactRev} with the last step; after a crash in between,
- * the scan restarts. A compaction that is requested while another is running waits for it, and of
+ * the compaction restarts. A compaction that is requested while another is running waits for it, and of
  * several waiting ones only the last runs.
  *
  * <p>Confined to the apply thread, except where noted.
  */
 public final class Compactor {
-    private static final byte[] FIRST_REVISION_KEY = RevisionKey.of(0, 0, false);
-
-    /** A step that hashes ends after this many bytes of records, regardless of their number. */
-    private static final int MAX_HASHED_STEP_BYTES = 1 << 20;
-
-    /** The limit for other steps. A backend may be unable to skip the values. */
-    private static final int MAX_STEP_BYTES = 8 << 20;
+    /** A step ends after it has read this many bytes of records, regardless of their number. */
+    private static final int MAX_STEP_BYTES = 1 << 20;
 
     private static final String SCHEDULED_REVISION_KEY = "scheduledCompactRev";
     private static final String FINISHED_REVISION_KEY = "finishedCompactRev";
 
     private final KeyIndex index;
     private final MetaStore meta;
+    private final TombstoneLog tombstoneLog;
     private final CompactionHashes hashes = new CompactionHashes();
     private final TreeMap<Long, CompletableFuture<Void>> waiters = new TreeMap<>();
 
     private long scheduledRevision;
 
-    /** The target revision of the running or most recent scan. */
+    /** The target revision of the running or most recent compaction. */
     private long targetRevision;
 
-    private boolean running;
-    private byte[] nextKey = FIRST_REVISION_KEY;
+    private Phase phase = Phase.IDLE;
+
+    /** The position of a phase that scans records. */
+    private byte[] nextKey = {};
+
+    /** The newest version, at the target revision, of the key whose garbage is being deleted. */
+    private @Nullable IndexEntry current;
+
+    /** The next version of that key to delete. */
+    private @Nullable IndexEntry nextGarbage;
+
+    /**
+     * Whether a restart has interrupted a compaction. Its target is not stored, so tombstones that
+     * are not in the index may be at any revision from the finished one onward.
+     */
+    private boolean interrupted;
+
     private long finishedRevision;
 
-    /** Number of records that the running scan has deleted. */
+    /** Number of records that the running compaction has deleted. */
     private long deletedRecords;
 
-    /** Size of the tombstones that the running scan has kept. */
-    private long scanTombstoneBytes;
+    /** Size of the tombstones that the running compaction keeps. */
+    private long measuredTombstoneBytes;
 
     private volatile long retainedTombstoneBytes;
 
@@ -82,8 +96,6 @@ public final class Compactor {
 
     private volatile boolean hasCompactedHistory;
 
-    private final KeyValueCodec codec = new KeyValueCodec();
-    private final RecordMetadataReader metadata = new RecordMetadataReader(codec);
 
     /**
      * The revision of the last compaction whose final commit has completed. Guarded by {@link
@@ -94,20 +106,45 @@ public final class Compactor {
     /** Guarded by {@link #waiters}. */
     private boolean closed;
 
+    private enum Phase {
+        IDLE,
+        /** Reads all records up to the target revision, if the compaction is hashed. */
+        HASH,
+        /** Deletes the versions that the index reports as garbage, key by key. */
+        INDEX,
+        /** Deletes the tombstones that the previous compaction kept. */
+        SWEEP,
+        /** Adds up the tombstones that this compaction keeps. */
+        MEASURE,
+        /** Trims the {@link TombstoneLog}. */
+        TRIM
+    }
+
     /**
-     * Creates a compactor, and resumes an unfinished compaction if the meta keyspace records one.
-     *
-     * @param retainedTombstoneBytes the size of the stored tombstones at the compact revision
+     * Creates a compactor. It resumes an unfinished compaction. It repeats a finished one if the
+     * index, which may come from an earlier checkpoint, still has versions that it removed.
      */
-    public Compactor(KeyIndex index, MetaStore meta, long retainedTombstoneBytes) {
+    public Compactor(KeyIndex index, MetaStore meta, TombstoneLog tombstoneLog, ReadView view) {
         this.index = index;
-        this.retainedTombstoneBytes = retainedTombstoneBytes;
         this.meta = meta;
-        scheduledRevision = meta.revision(SCHEDULED_REVISION_KEY);
-        finishedRevision = meta.revision(FINISHED_REVISION_KEY);
+        this.tombstoneLog = tombstoneLog;
+        scheduledRevision = lastCompactRevision(meta);
+        finishedRevision = finishedRevision(meta);
         committedRevision = finishedRevision;
         compactCommandCommitted = true;
-        if (scheduledRevision > finishedRevision) startScan();
+        targetRevision = scheduledRevision;
+        if (targetRevision > 0) {
+            nextKey = firstKey(targetRevision);
+            scan(view, targetRevision + 1, new StepBudget(Long.MAX_VALUE, Long.MAX_VALUE), this::measure);
+            retainedTombstoneBytes = measuredTombstoneBytes;
+        }
+        interrupted = scheduledRevision > finishedRevision;
+        if (interrupted || KeyIndex.firstWithGarbage(index.root(), finishedRevision) != null) start();
+    }
+
+    /** Returns the revision of the last finished compaction, or -1 if there is none. */
+    static long finishedRevision(MetaStore meta) {
+        return meta.revision(FINISHED_REVISION_KEY);
     }
 
     /**
@@ -130,19 +167,23 @@ public final class Compactor {
         // Skip the hash if an earlier compaction is unfinished: its remaining records differ
         // between members, and so would the hash. Also skip it for revision 0, which has no records
         // and in a hash request means the current revision.
-        boolean canHash = !running && scheduledRevision == finishedRevision && revision > 0;
+        boolean canHash = !isRunning() && scheduledRevision == finishedRevision && revision > 0;
         scheduledRevision = revision;
         compactCommandCommitted = false;
         meta.put(SCHEDULED_REVISION_KEY, RevisionKey.of(revision, 0, false), batch);
-        if (running) return;
-        startScan();
-        if (canHash && wantsHash) hasher = new CompactionHasher(index, previousRevision, revision);
+        if (isRunning()) return;
+        start();
+        if (canHash && wantsHash) {
+            hasher = new CompactionHasher(index, previousRevision, revision);
+            nextKey = firstKey(0);
+            phase = Phase.HASH;
+        }
     }
 
     /** Signals that the store has accepted the pending batch. */
     public void committed() {
         compactCommandCommitted = true;
-        if (hasCompactedHistory && !running) hasCompactedHistory = false;
+        if (hasCompactedHistory && !isRunning()) hasCompactedHistory = false;
     }
 
     /**
@@ -166,17 +207,17 @@ public final class Compactor {
     }
 
     public boolean isRunning() {
-        return running;
+        return phase != Phase.IDLE;
     }
 
-    /** Returns the target revision of the running or most recent scan. */
+    /** Returns the target revision of the running or most recent compaction. */
     public long targetRevision() {
         return targetRevision;
     }
 
     /** Returns whether a later compaction is waiting for the running one. */
     public boolean isBehind() {
-        return running && scheduledRevision > targetRevision;
+        return isRunning() && scheduledRevision > targetRevision;
     }
 
     /** Returns the last compact revision whose deletions have all been added to batches. */
@@ -185,7 +226,7 @@ public final class Compactor {
     }
 
     /**
-     * Processes up to {@code maxRecords} records, or a few MiB. Does nothing until the batch with
+     * Processes up to {@code maxRecords} records, or about 1 MiB. Does nothing until the batch with
      * the Compact command has been committed.
      *
      * @param maxRecords at least 1
@@ -194,56 +235,107 @@ public final class Compactor {
      */
     public Optional<CompactionReport> step(
             int maxRecords, StateStore store, long revision, WriteBatch batch) {
-        if (!running || !compactCommandCommitted) return Optional.empty();
-        byte[] end = RevisionKey.of(targetRevision + 1, 0, false);
-        try (ReadView view = store.view();
-                Cursor cursor = view.cursor(Keyspaces.KEY, nextKey, end, false)) {
-            long remainingBytes = hasher == null ? MAX_STEP_BYTES : MAX_HASHED_STEP_BYTES;
-            for (int scannedRecords = 0;
-                    scannedRecords < maxRecords && remainingBytes > 0;
-                    scannedRecords++) {
-                if (!cursor.next()) return Optional.of(finishScan(revision, batch));
-                byte[] revisionKey = cursor.key();
-                int recordBytes = metadata.read(cursor);
-                remainingBytes -= recordBytes;
-                compactRecord(cursor, recordBytes, batch);
-                nextKey =
-                        RevisionKey.of(
-                                RevisionKey.mainRevision(revisionKey),
-                                RevisionKey.subRevision(revisionKey) + 1,
-                                false);
+        if (!isRunning() || !compactCommandCommitted) return Optional.empty();
+        var budget = new StepBudget(maxRecords, MAX_STEP_BYTES);
+        try (ReadView view = store.view()) {
+            while (runPhase(view, budget, batch)) {
+                if (phase == Phase.TRIM) return Optional.of(finish(revision, batch));
+                phase = Phase.values()[phase.ordinal() + 1];
+                nextKey = firstKey(phase == Phase.SWEEP ? finishedRevision : targetRevision);
+                // The next phase should not find the records that this one has deleted.
+                if (!batch.isEmpty()) break;
             }
         }
         return Optional.empty();
     }
 
-    /** Handles the cursor's current record, whose metadata is in {@link #codec}. */
-    private void compactRecord(Cursor cursor, int recordBytes, WriteBatch batch) {
-        byte[] revisionKey = cursor.key();
-        byte[] key = codec.key();
-        IndexEntry newest = KeyIndex.get(index.root(), key);
-        IndexEntry newestAtTarget = newest == null ? null : newest.newestAt(targetRevision);
-        boolean isNewest =
-                newestAtTarget != null
-                        && newestAtTarget.mainRevision == RevisionKey.mainRevision(revisionKey)
-                        && newestAtTarget.subRevision() == RevisionKey.subRevision(revisionKey);
-        if (hasher != null) hasher.add(revisionKey, cursor.value(), isNewest);
-        if (newestAtTarget != null && isNewest) {
-            long main = newestAtTarget.mainRevision;
-            int sub = newestAtTarget.subRevision();
-            if (!newestAtTarget.tombstone()) {
-                if (newestAtTarget.older() != null) index.removeBefore(key, main, sub);
-                return;
+    /** Continues the current phase, and returns whether it is complete. */
+    private boolean runPhase(ReadView view, StepBudget budget, WriteBatch batch) {
+        return switch (phase) {
+            case IDLE -> throw new IllegalStateException("no compaction is running");
+            case HASH -> scan(view, targetRevision + 1, budget, requireNonNull(hasher)::add);
+            case INDEX -> deleteGarbage(view, budget, batch);
+            case SWEEP -> {
+                long end = interrupted ? targetRevision : finishedRevision + 1;
+                yield scan(
+                        view,
+                        Math.min(end, targetRevision),
+                        budget,
+                        (key, record) -> {
+                            if (RevisionKey.isTombstone(key)) deleteTombstone(key, record, view, batch);
+                        });
             }
-            index.removeBefore(key, main, sub + 1);
+            case MEASURE -> scan(view, targetRevision + 1, budget, this::measure);
+            case TRIM -> tombstoneLog.trim(view, budget, batch);
+        };
+    }
+
+    /** Visits the records from {@link #nextKey} up to a revision, and returns false if some remain. */
+    private boolean scan(
+            ReadView view, long endRevision, StepBudget budget, BiConsumer<byte[], byte[]> visitor) {
+        byte[] end = firstKey(endRevision);
+        if (Arrays.compareUnsigned(nextKey, end) >= 0) return true;
+        try (Cursor cursor = view.cursor(Keyspaces.KEY, nextKey, end, false)) {
+            while (cursor.next()) {
+                nextKey = cursor.key();
+                if (budget.isSpent()) return false;
+                byte[] record = cursor.value();
+                budget.charge(record.length);
+                visitor.accept(nextKey, record);
+            }
         }
-        // A scan that resumes after a restart may find no index entry for a tombstone.
-        if (RevisionKey.isTombstone(revisionKey)
-                && RevisionKey.mainRevision(revisionKey) == targetRevision
-                && (isNewest || newestAtTarget == null)) {
-            scanTombstoneBytes += revisionKey.length + recordBytes;
-            return;
+        return true;
+    }
+
+    private static byte[] firstKey(long revision) {
+        return RevisionKey.of(Math.max(0, revision), 0, false);
+    }
+
+    private void measure(byte[] revisionKey, byte[] record) {
+        if (RevisionKey.isTombstone(revisionKey)) {
+            measuredTombstoneBytes += revisionKey.length + record.length;
         }
+    }
+
+    /**
+     * Deletes the garbage of one key after another, and returns false if some remains. A tombstone
+     * goes last, so that no crash can reveal a version that it hides.
+     */
+    private boolean deleteGarbage(ReadView view, StepBudget budget, WriteBatch batch) {
+        while (!budget.isSpent()) {
+            if (current == null) {
+                IndexEntry newest = KeyIndex.firstWithGarbage(index.root(), targetRevision);
+                if (newest == null) return true;
+                current = requireNonNull(newest.newestAt(targetRevision));
+                nextGarbage = current.older();
+            }
+            budget.charge(current.key.length);
+            if (nextGarbage != null) {
+                delete(nextGarbage, view, batch);
+                nextGarbage = nextGarbage.older();
+                if (nextGarbage != null || current.tombstone()) continue;
+            } else if (current.mainRevision < targetRevision) {
+                delete(current, view, batch);
+            }
+            int firstKeptSubRevision = current.subRevision() + (current.tombstone() ? 1 : 0);
+            index.removeBefore(current.key, current.mainRevision, firstKeptSubRevision);
+            current = null;
+        }
+        return false;
+    }
+
+    private void delete(IndexEntry version, ReadView view, WriteBatch batch) {
+        byte[] revisionKey = RevisionKey.of(version);
+        if (version.tombstone()) {
+            deleteTombstone(revisionKey, KeyValueCodec.encodeTombstone(version.key), view, batch);
+        } else {
+            batch.delete(Keyspaces.KEY, revisionKey);
+            deletedRecords++;
+        }
+    }
+
+    private void deleteTombstone(byte[] revisionKey, byte[] record, ReadView view, WriteBatch batch) {
+        tombstoneLog.add(revisionKey, record, view, batch);
         batch.delete(Keyspaces.KEY, revisionKey);
         deletedRecords++;
     }
@@ -286,27 +378,27 @@ public final class Compactor {
         return new StorageException.ClosedException("the state machine");
     }
 
-    private void startScan() {
-        running = true;
+    private void start() {
+        phase = Phase.INDEX;
         hasCompactedHistory = true;
         targetRevision = scheduledRevision;
-        nextKey = FIRST_REVISION_KEY;
         deletedRecords = 0;
-        scanTombstoneBytes = 0;
+        measuredTombstoneBytes = 0;
         hasher = null;
     }
 
-    private CompactionReport finishScan(long currentRevision, WriteBatch batch) {
+    private CompactionReport finish(long currentRevision, WriteBatch batch) {
         finishedRevision = targetRevision;
-        retainedTombstoneBytes = scanTombstoneBytes;
+        retainedTombstoneBytes = measuredTombstoneBytes;
         meta.put(FINISHED_REVISION_KEY, RevisionKey.of(targetRevision, 0, false), batch);
-        running = false;
+        phase = Phase.IDLE;
+        interrupted = false;
         Optional<KvHash> hash =
                 Optional.ofNullable(hasher)
                         .map(completedHasher -> completedHasher.hash(currentRevision));
         hash.ifPresent(hashes::add);
         CompactionReport report = new CompactionReport(targetRevision, deletedRecords, hash);
-        if (scheduledRevision > targetRevision) startScan();
+        if (scheduledRevision > targetRevision) start();
         return report;
     }
 }

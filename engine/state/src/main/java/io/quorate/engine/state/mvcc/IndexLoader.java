@@ -1,68 +1,116 @@
 package io.quorate.engine.state.mvcc;
 
+import static java.lang.System.Logger.Level.INFO;
+
+import io.quorate.api.common.LogFields;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
-import io.quorate.engine.state.index.RecordCache;
 import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 
+import org.jspecify.annotations.Nullable;
+
+import java.util.Arrays;
+
 /**
- * Rebuilds the key index from the stored records, which are in revision order. Records that an
- * unfinished compaction has yet to delete are indexed too, and the compaction removes them when it
- * resumes. A compacted tombstone that hides no version is not indexed; see {@link Compactor}.
+ * Adds stored records to a key index, in revision order: all of them to an empty index, or the
+ * later ones to a checkpoint. Records that an unfinished compaction has yet to delete are indexed
+ * too, and the compaction removes them when it resumes. A tombstone that the {@link Compactor}
+ * finds without the index is not indexed, unless it hides a version.
  *
  * <p>Values are not read. The versions are added one by one, as they were when they were applied,
  * so loading needs no memory besides the index.
  */
 public final class IndexLoader {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.state");
+
+    /** Progress is logged every few seconds. */
+    private static final int RECORDS_PER_MESSAGE = 500_000;
+
     private final KeyValueCodec codec = new KeyValueCodec();
     private final RecordMetadataReader metadata = new RecordMetadataReader(codec);
-
     private final KeyIndex index;
-    private long lastRevision = 1;
-    private long retainedTombstoneBytes;
+    private final long finishedCompactRevision;
+    private final long compactRevision;
+    private long lastRevision;
+    private long records;
 
-    private IndexLoader(Cursor cursor, RecordCache cache, long compactRevision) {
-        index = new KeyIndex(cache);
-        while (cursor.next()) {
-            IndexEntry entry = readEntry(cursor);
-            lastRevision = entry.mainRevision;
-            if (entry.tombstone() && entry.mainRevision <= compactRevision) {
-                if (entry.mainRevision == compactRevision) {
-                    retainedTombstoneBytes += cursor.key().length + entry.recordBytes();
-                }
-                if (KeyIndex.get(index.root(), entry.key) == null) continue;
-            }
-            index.put(entry.key, newest -> entry);
+    /**
+     * A complete index.
+     *
+     * @param lastRevision the highest main revision of any record or of the checkpoint; at least 1
+     * @param records the number of records that were read
+     */
+    public record Loaded(KeyIndex index, long lastRevision, long records) {}
+
+    private IndexLoader(KeyIndex index, MetaStore meta, long lastRevision) {
+        this.index = index;
+        this.finishedCompactRevision = Compactor.finishedRevision(meta);
+        this.compactRevision = Compactor.lastCompactRevision(meta);
+        this.lastRevision = lastRevision;
+    }
+
+    /** Adds all records to an empty index. */
+    public static Loaded rebuild(KeyIndex index, ReadView view, MetaStore meta) {
+        var loader = new IndexLoader(index, meta, 1);
+        try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
+            while (cursor.next()) loader.add(cursor);
         }
+        return loader.result();
     }
 
     /**
-     * Loads the index.
+     * Adds the records after a revision, and the {@link TombstoneLog}, to a checkpoint.
      *
-     * @param compactRevision the latest compact revision, or -1 if there is none
+     * @param index has all versions up to the revision, and may have some later ones
      */
-    public static IndexLoader load(ReadView view, RecordCache cache, long compactRevision) {
-        try (Cursor cursor = view.cursor(Keyspaces.KEY, null, null, false)) {
-            return new IndexLoader(cursor, cache, compactRevision);
+    public static Loaded replay(KeyIndex index, long revision, ReadView view, MetaStore meta) {
+        var loader = new IndexLoader(index, meta, revision);
+        byte[] from = RevisionKey.of(revision + 1, 0, false);
+        try (Cursor stored = view.cursor(Keyspaces.KEY, from, null, false);
+                Cursor compacted = TombstoneLog.cursor(view, from)) {
+            boolean hasCompacted = compacted.next();
+            while (stored.next()) {
+                while (hasCompacted && Arrays.compareUnsigned(compacted.key(), stored.key()) < 0) {
+                    loader.add(compacted);
+                    hasCompacted = compacted.next();
+                }
+                loader.add(stored);
+            }
+            for (; hasCompacted; hasCompacted = compacted.next()) loader.add(compacted);
+        }
+        return loader.result();
+    }
+
+    private Loaded result() {
+        return new Loaded(index, lastRevision, records);
+    }
+
+    private void add(Cursor cursor) {
+        IndexEntry entry = readEntry(cursor);
+        lastRevision = entry.mainRevision;
+        index.put(entry.key, newest -> isNeeded(entry, newest) ? entry : null);
+        if (++records % RECORDS_PER_MESSAGE == 0) {
+            LOG.log(
+                    INFO,
+                    "loading the key index",
+                    LogFields.of("records", records, "revision", lastRevision));
         }
     }
 
-    public KeyIndex index() {
-        return index;
-    }
-
-    /** Returns the highest main revision of any record, or 1 if there are none. */
-    public long lastRevision() {
-        return lastRevision;
-    }
-
-    /** Returns the size of the stored tombstones at the compact revision, in bytes. */
-    public long retainedTombstoneBytes() {
-        return retainedTombstoneBytes;
+    private boolean isNeeded(IndexEntry entry, @Nullable IndexEntry newest) {
+        if (newest == null) {
+            return !entry.tombstone()
+                    || entry.mainRevision < finishedCompactRevision
+                    || entry.mainRevision > compactRevision;
+        }
+        return entry.mainRevision == newest.mainRevision
+                ? entry.subRevision() > newest.subRevision()
+                : entry.mainRevision > newest.mainRevision;
     }
 
     private IndexEntry readEntry(Cursor cursor) {

@@ -30,7 +30,17 @@ public final class Keyspaces {
     /** The event history of the v2 store. */
     public static final Keyspace V2_EVENTS = new Keyspace(31, "treeEvents");
 
-    /** All keyspaces, in ID order. */
+    /**
+     * What a member needs to load its index checkpoint: a reference to it, and the tombstones that
+     * have been compacted since. Not part of the replicated state, so a copy of {@link #ALL}
+     * keyspaces has no checkpoint.
+     */
+    public static final Keyspace CHECKPOINT = new Keyspace(40, "indexCheckpoint");
+
+    /** The blocks of the index checkpoint. Exists only in the snapshots that members exchange. */
+    public static final Keyspace CHECKPOINT_BLOCKS = new Keyspace(41, "indexCheckpointBlocks");
+
+    /** All keyspaces of the replicated state, in ID order. */
     public static final List<Keyspace> ALL =
             List.of(
                     KEY,
@@ -53,6 +63,6 @@ public final class Keyspaces {
      * for a keyspace is part of the on-disk format of decorated stores.
      */
     public static boolean hasUserDataInKeys(Keyspace keyspace) {
-        return keyspace.id() != KEY.id();
+        return keyspace.id() != KEY.id() && keyspace.id() != CHECKPOINT.id();
     }
 }

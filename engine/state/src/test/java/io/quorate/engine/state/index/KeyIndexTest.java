@@ -19,6 +19,15 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import java.io.ByteArrayOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
@@ -98,6 +107,10 @@ class KeyIndexTest {
             }
             frozenTrees.add(freeze());
             assertMatchesModel(frozenTrees.getLast(), random);
+            assertFindsGarbage(index.root(), random);
+            KeyIndex.Node decoded = encodeAndDecode(index.root());
+            assertFindsGarbage(decoded, random);
+            if (phase % 4 == 1) assertMatchesModel(new FrozenTree(decoded, model), random);
         }
         mainRevision++;
         for (byte[] key : List.copyOf(model.keySet())) delete(key);
@@ -106,6 +119,37 @@ class KeyIndexTest {
         frozenTrees.add(freeze());
         assertEquals(emptyBytes, index.root().heapBytes());
         for (FrozenTree snapshot : frozenTrees) assertMatchesModel(snapshot, random);
+    }
+
+    private void assertFindsGarbage(KeyIndex.Node root, Random random) {
+        Map<byte[], Long> garbageRevisions = new LinkedHashMap<>();
+        model.forEach((key, versions) -> {
+            if (versions.getLast().tombstone) garbageRevisions.put(key, versions.getLast().main);
+            else if (versions.size() > 1) garbageRevisions.put(key, versions.reversed().get(1).main);
+        });
+        List<Long> revisions = garbageRevisions.values().stream().sorted().toList();
+        for (int rank = 0; rank < revisions.size(); rank += 1 + random.nextInt(1 + rank)) {
+            for (long revision : List.of(revisions.get(rank) - 1, revisions.get(rank))) {
+                Version expected =
+                        garbageRevisions.entrySet().stream()
+                                .filter(entry -> entry.getValue() <= revision)
+                                .map(entry -> model.get(entry.getKey()).getFirst())
+                                .findFirst()
+                                .orElse(null);
+                assertEquals(expected, Version.of(KeyIndex.firstWithGarbage(root, revision)));
+            }
+        }
+    }
+
+    private static KeyIndex.Node encodeAndDecode(KeyIndex.Node root) {
+        try {
+            var bytes = new ByteArrayOutputStream();
+            IndexCodec.write(() -> root, new DataOutputStream(bytes));
+            var in = new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()));
+            return IndexCodec.read(in, new RecordCache(0)).freeze();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private FrozenTree freeze() {

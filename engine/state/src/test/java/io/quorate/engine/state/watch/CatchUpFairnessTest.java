@@ -42,7 +42,7 @@ class CatchUpFairnessTest {
                             return super.view();
                         }
                     };
-            var options = new StateOptions(0, 0, MemoryBudget.ofHeap(25_000_000));
+            var options = new StateOptions(0, 0).with(MemoryBudget.ofHeap(25_000_000));
             fixture.state = StateWriter.open(store, options, Runnable::run);
             permits = fixture.state.watches().hub.memory.batchReads;
             assertEquals(1, permits.drainPermits());

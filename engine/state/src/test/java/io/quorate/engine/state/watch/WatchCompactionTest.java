@@ -47,7 +47,7 @@ class WatchCompactionTest {
     private final Queue<Runnable> dispatcherTasks = new ArrayDeque<>();
     private final List<Reader> readers = new ArrayList<>();
     private final StateWriter state =
-            StateWriter.open(fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
+            StateWriter.open(fixture.store, new StateOptions(0, 0).with(budget), dispatcherTasks::add);
 
     /** The current values, by key without its padding. */
     private final Map<String, String> values = new TreeMap<>();

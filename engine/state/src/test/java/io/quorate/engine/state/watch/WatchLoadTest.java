@@ -146,7 +146,7 @@ class WatchLoadTest {
     private StateWriter openStateMachine(Random random) {
         // The smallest budgets leave room for only a few events, so that evictions are frequent.
         memory = MemoryBudget.ofHeap(200_000L << random.nextInt(10));
-        StateOptions options = new StateOptions(random.nextInt(5000), random.nextInt(5000), memory);
+        StateOptions options = new StateOptions(random.nextInt(5000), random.nextInt(5000)).with(memory);
         return StateWriter.open(
                 store, options, task -> Thread.ofVirtual().name("dispatch").start(task));
     }

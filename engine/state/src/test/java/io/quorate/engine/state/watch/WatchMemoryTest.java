@@ -45,7 +45,7 @@ class WatchMemoryTest {
     WatchMemoryTest() {
         fixture.state =
                 StateWriter.open(
-                        fixture.store, new StateOptions(0, 0, budget), dispatcherTasks::add);
+                        fixture.store, new StateOptions(0, 0).with(budget), dispatcherTasks::add);
         hub = fixture.state.watches().hub;
     }
 

@@ -121,7 +121,8 @@ enum InjectedBug {
             """
             var loaded = loadComponents(view, components.leases());
             components = new StateComponents(
-                    loaded.writer(), loaded.leases(), loaded.compactor(), loaded.membership(),
+                    loaded.writer(), loaded.leases(), loaded.compactor(), loaded.checkpointer(),
+                    loaded.membership(),
                     loaded.alarms(), loaded.downgrade(), components.auth(), loaded.meta());
             """),
     ROLE_REVOCATION_NOT_PERSISTED(

@@ -67,6 +67,7 @@ public final class CrashInjector {
         // The index of the snapshot that is being installed, or 0 if there is none.
         private long snapshotIndex;
         private @Nullable Step snapshotStep;
+        private @Nullable Step checkpointStep;
     }
 
     CrashInjector(SimulatedCluster cluster, long seed) {
@@ -149,13 +150,16 @@ public final class CrashInjector {
             observeStart(machine.incarnation(), memberProgress);
             observeChanges(machine.incarnation(), memberProgress);
             observeSnapshot(machine.incarnation(), memberProgress);
+            observeCheckpoint(machine.incarnation(), memberProgress);
         }
         for (ReachedPoint reachedPoint : reachedPoints) {
             if (reachedPoint.incarnation.hasCrashed()) continue;
             boolean targeted =
                     reachedPoint.point.equals(targetPoint) && targetReachedCount++ < TARGET_CRASHES;
+            // Checkpoints are so frequent that the members would otherwise hardly run.
+            int chances = reachedPoint.point.operation() == Operation.INDEX_CHECKPOINT ? 5000 : 100;
             if (targeted
-                    || cluster.random().nextInt(100) < cluster.settings().crashPointPercent()) {
+                    || cluster.random().nextInt(chances) < cluster.settings().crashPointPercent()) {
                 cluster.trace()
                         .add(
                                 cluster.scheduler().now(),
@@ -164,6 +168,9 @@ public final class CrashInjector {
                                         + " crashes at "
                                         + reachedPoint.point);
                 crashPointByMachine.put(reachedPoint.incarnation.machine(), reachedPoint.point);
+                if (reachedPoint.point.step() == Step.WRITING) {
+                    reachedPoint.incarnation.machine().disk().checkpoints().truncateNewest();
+                }
                 cluster.nemesis().crash(reachedPoint.incarnation.machine());
             }
         }
@@ -248,6 +255,18 @@ public final class CrashInjector {
         return incarnation.machine().disk().durableLog().contains(index, term)
                 ? Step.DURABLE
                 : Step.APPENDED;
+    }
+
+    private void observeCheckpoint(NodeIncarnation incarnation, MemberProgress memberProgress) {
+        Step step = incarnation.machine().disk().checkpoints().currentStep();
+        if (step == memberProgress.checkpointStep) return;
+        memberProgress.checkpointStep = step;
+        if (step == null || incarnation.activeSnapshotInstalls > 0) return;
+        // A checkpoint is written within one event, so a crash during it truncates it afterwards.
+        if (step == Step.WRITTEN) {
+            markReached(incarnation, Operation.INDEX_CHECKPOINT, Role.SUBJECT, Step.WRITING);
+        }
+        markReached(incarnation, Operation.INDEX_CHECKPOINT, Role.SUBJECT, step);
     }
 
     private void observeSnapshot(NodeIncarnation incarnation, MemberProgress memberProgress) {

@@ -22,6 +22,7 @@ import io.quorate.engine.node.peer.PeerHandler;
 import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.settings.Configuration;
+import io.quorate.engine.state.checkpoint.CheckpointOptions;
 import io.quorate.engine.state.model.Member;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
@@ -36,6 +37,8 @@ import java.util.Optional;
 
 /** The host of one member: its name, its disk and its running incarnation, if any. */
 final class Machine {
+    private static final int CHANGES_PER_CHECKPOINT = 40;
+
     private final SimulatedCluster cluster;
     private final String name;
     private final Optional<ExistingCluster> clusterToJoin;
@@ -164,7 +167,7 @@ final class Machine {
                 NodeConfig.of(
                         values,
                         urls,
-                        isFirstStart ? settings.initialCluster() : Map.of(name, urls));
+                        isFirstStart ? settings.initialCluster() : Map.of(name, urls)).with(new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0));
         var cluster =
                 new ClusterEnvironment(
                         Optional.of(new SimulatedTransportFactory()),

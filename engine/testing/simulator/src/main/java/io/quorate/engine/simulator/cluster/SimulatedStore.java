@@ -1,6 +1,8 @@
 package io.quorate.engine.simulator.cluster;
 
 import io.quorate.engine.simulator.trace.InvariantViolationError;
+import io.quorate.engine.state.schema.Keyspaces;
+import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -13,6 +15,7 @@ import io.quorate.spi.toolkit.ByteTree;
 
 import org.jspecify.annotations.Nullable;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
@@ -48,6 +51,12 @@ final class SimulatedStore implements StateStore {
 
         private ByteTree<byte[]> keyspace(int id) {
             return id < keyspaces.length ? keyspaces[id] : ByteTree.empty();
+        }
+
+        /** Returns the ID of the index checkpoint that this version refers to, or 0 for none. */
+        long checkpointId() {
+            byte[] ref = keyspace(Keyspaces.CHECKPOINT.id()).get(RevisionKey.of(0, 0, false));
+            return ref == null ? 0 : ByteBuffer.wrap(ref).getLong();
         }
 
         private StateVersion withBatch(WriteBatch batch, LogPosition position) {
@@ -130,6 +139,7 @@ final class SimulatedStore implements StateStore {
          * cancel out.
          */
         private static long hash(int keyspace, byte[] key, byte[] value) {
+            if (keyspace == Keyspaces.CHECKPOINT.id()) return 0; // not replicated
             long hash = (31L * keyspace + Arrays.hashCode(key)) << 32 ^ Arrays.hashCode(value);
             hash = (hash ^ hash >>> 33) * 0xff51afd7ed558ccdL;
             hash = (hash ^ hash >>> 33) * 0xc4ceb9fe1a85ec53L;

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
- * The disk of one machine, holding its log and its state store. One fsync of the log runs at a time
+ * The disk of one machine, holding its log, its state store and its index checkpoints. One fsync of the log runs at a time
  * and covers the writes made before it began. A crash keeps a random prefix of the unsynced log
  * writes and, independently, of the unflushed state store commits.
  */
@@ -37,6 +37,8 @@ final class VirtualDisk implements IdentityStore {
     // The durable version of the state store, followed by the unflushed versions in commit order.
     // The last is the current one.
     private final Deque<SimulatedStore.StateVersion> states = new ArrayDeque<>();
+    private final SimulatedCheckpoints checkpoints = new SimulatedCheckpoints(this);
+
     private @Nullable NodeIncarnation incarnation;
     private int writesBeingSynced;
     private long syncGeneration;
@@ -65,6 +67,10 @@ final class VirtualDisk implements IdentityStore {
     /** Attaches the disk to a new incarnation. */
     void mount(NodeIncarnation owner) {
         incarnation = owner;
+    }
+
+    SimulatedCheckpoints checkpoints() {
+        return checkpoints;
     }
 
     /** Returns the durable content of the log. */
@@ -112,7 +118,7 @@ final class VirtualDisk implements IdentityStore {
         }
     }
 
-    private boolean isFull() {
+    boolean isFull() {
         return scheduler.now() < fullUntil;
     }
 

@@ -24,12 +24,14 @@ public record CrashPoint(Operation operation, Role role, Step step) {
         /** A log entry that removes a member. */
         REMOVE,
         /** The transfer and installation of a snapshot. */
-        SNAPSHOT
+        SNAPSHOT,
+        /** The replacement of the checkpoint of the key index. */
+        INDEX_CHECKPOINT
     }
 
     /** A member's part in an operation. */
     public enum Role {
-        /** The member starts, is added, promoted or removed, or receives the snapshot. */
+        /** The member starts, is added, promoted or removed, receives the snapshot or writes the checkpoint. */
         SUBJECT,
         /** The member is the leader and not the subject. */
         LEADER,
@@ -55,7 +57,7 @@ public record CrashPoint(Operation operation, Role role, Step step) {
         COMMITTED,
         /** The entry is applied, but the state store is not flushed. */
         APPLIED,
-        /** The state store is flushed with the entry applied. */
+        /** The state store is flushed with the entry applied, or with the new checkpoint. */
         FLUSHED,
         /** The snapshot is being sent. */
         SENDING,
@@ -64,7 +66,15 @@ public record CrashPoint(Operation operation, Role role, Step step) {
         /** The snapshot has replaced the state store, but the log is still the old one. */
         STATE_REPLACED,
         /** The log starts at the snapshot. */
-        LOG_RESET
+        LOG_RESET,
+        /** A part of the new checkpoint is written. */
+        WRITING,
+        /** The new checkpoint is durable, but the state store refers to the old one. */
+        WRITTEN,
+        /** The state store refers to the new checkpoint, but is not flushed. */
+        REFERENCED,
+        /** The old checkpoint is deleted. */
+        OLD_DELETED
     }
 
     /** Returns every point that the simulator can reach. */
@@ -101,6 +111,7 @@ public record CrashPoint(Operation operation, Role role, Step step) {
                 Step.TERM_STORED,
                 Step.STATE_REPLACED,
                 Step.LOG_RESET);
+        addPoints(all, Operation.INDEX_CHECKPOINT, Role.SUBJECT, Step.WRITING, Step.WRITTEN, Step.REFERENCED, Step.FLUSHED, Step.OLD_DELETED);
         // A member starts only after its addition is committed, so it learns that the entry is
         // committed as soon as it receives it.
         all.remove(new CrashPoint(Operation.ADD, Role.SUBJECT, Step.APPENDED));
