@@ -70,7 +70,7 @@ public final class StateWriter extends StateReader implements AutoCloseable {
     }
 
     /**
-     * Opens a state machine with default options. It rebuilds the key index from the store, and
+     * Opens a state machine with default options. It rebuilds the key index from the records, and
      * starts at the store's applied position.
      */
     public static StateWriter open(StateStore store) {

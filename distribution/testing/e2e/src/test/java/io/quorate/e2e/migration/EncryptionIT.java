@@ -8,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
+import com.google.protobuf.ByteString;
+import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
@@ -40,6 +43,8 @@ final class EncryptionIT {
     private static final String ENCRYPT = "--storage-decorator=encryption";
     private static final String KEY = "secret-v3-key";
     private static final String VALUE = "secret-v3-value";
+
+    private static final String[] COUNT_KEYS = {"get", KEY, "--prefix", "--count-only", "--consistency=s", "-w=fields"};
 
     // The commands of docs/operations/encryption.md.
     private static final String CREATE_KEY =
@@ -124,6 +129,35 @@ final class EncryptionIT {
                     member == plain ? secrets : Set.of(), find(secrets, member.dataDir()), name);
         }
         assertEquals(Set.of(), find(secrets, tempDir));
+    }
+
+    @Test
+    void indexCheckpointIsEncryptedSentToNewMembersAndRebuiltIfCorrupt() throws IOException {
+        String[] flags = {"--snapshot-count=1", "--snapshot-catchup-entries=1"};
+        Cluster cluster = new Cluster(members, Binaries.quorate()).withMember("a", flags).start();
+        Member plain = cluster.member("a");
+        // Each of these keys counts as 257 changes.
+        try (var client = new EtcdClient(plain)) {
+            for (int i = 0; i < 800; i++) {
+                ByteString key = ByteString.copyFromUtf8(KEY + i + "k".repeat(64 << 10));
+                client.kvBlocking.put(PutRequest.newBuilder().setKey(key).build());
+            }
+        }
+        plain.awaitLog("saved an index checkpoint");
+        Member encrypted =
+                cluster.addLearner("b", ENCRYPT, pluginsFlag(), keyFlag(), "--storage-state=xodus");
+        encrypted.start();
+        encrypted.awaitLog("loaded the key index from its checkpoint");
+        encrypted.kill();
+        Path index = Path.of("member", "index");
+        assertEquals(Set.of(KEY), find(Set.of(KEY), plain.dataDir().resolve(index)));
+        assertEquals(Set.of(), find(Set.of(KEY), encrypted.dataDir().resolve(index)));
+
+        Files.writeString(encrypted.dataDir().resolve(index).resolve("1.checkpoint"), "corrupt");
+        encrypted.start();
+        encrypted.awaitLog("cannot load the index checkpoint");
+        String count = etcdctl(encrypted, COUNT_KEYS);
+        assertTrue(count.contains("\"Count\" : 800"), count);
     }
 
     @Test
