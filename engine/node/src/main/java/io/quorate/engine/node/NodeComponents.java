@@ -214,7 +214,9 @@ final class NodeComponents {
         this.writer =
                 StateWriter.open(
                         this.store,
-                        StateOptions.DEFAULT.with(config.memory()).withCheckpoints(config.storage().indexCheckpoints()),
+                        StateOptions.DEFAULT
+                                .with(config.memory())
+                                .withCheckpoints(config.storage().indexCheckpoints()),
                         task -> runtime.workers().execute("watch-dispatch", task));
         this.state = writer.reader();
 
@@ -704,7 +706,9 @@ final class NodeComponents {
                         state.storage().memoryBytes()
                                 + (config.storage().stateInHeap() ? store.sizeOnDisk() : 0);
         LongSupplier storageBytes =
-                () -> log.memoryBytes() + (config.storage().stateInHeap() ? 0 : store.memoryBytes());
+                () ->
+                        log.memoryBytes()
+                                + (config.storage().stateInHeap() ? 0 : store.memoryBytes());
         MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);
         MemoryMetrics.registerShare(
                 registry, "storage", memory.storageBytes(), storageBytes::getAsLong);

@@ -357,13 +357,17 @@ final class Startup {
                         : membership.localPeerUrls(),
                 membership.peerUrlsByName(),
                 membership.token(),
-new NodeConfig.Storage(CHECKPOINT_BYTES,
-                // The default also applies without a backup. A log that is not durable is held in
-                // memory.
-                log.capabilities().durable()
-                        ? config.get(BACKUP_MAX_LOG_SIZE)
-                        : Stores.memoryBudgetBytes(memory, Part.LOG),
-state.capabilities().stateInHeap(), IndexCheckpoints.of(config, plugins)), memory);
+                new NodeConfig.Storage(
+                        CHECKPOINT_BYTES,
+                        // The default also applies without a backup. A log that is not durable is
+                        // held in
+                        // memory.
+                        log.capabilities().durable()
+                                ? config.get(BACKUP_MAX_LOG_SIZE)
+                                : Stores.memoryBudgetBytes(memory, Part.LOG),
+                        state.capabilities().stateInHeap(),
+                        IndexCheckpoints.of(config, plugins)),
+                memory);
     }
 
     private void logServing(Node node, PeerNetwork network) {

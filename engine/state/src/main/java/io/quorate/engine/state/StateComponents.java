@@ -66,7 +66,7 @@ record StateComponents(
                 writer,
                 leases,
                 new Compactor(loaded.index(), meta, checkpointer.tombstoneLog(), view),
-checkpointer,
+                checkpointer,
                 new Membership(view),
                 new AlarmStore(view),
                 new DowngradeState(view),

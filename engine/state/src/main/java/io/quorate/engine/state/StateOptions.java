@@ -6,8 +6,8 @@ import io.quorate.engine.state.checkpoint.CheckpointOptions;
 import java.util.Optional;
 
 /**
- * The caches of a state machine. The two in memory share their records, so the memory usage is
- * that of the larger one.
+ * The caches of a state machine. The two in memory share their records, so the memory usage is that
+ * of the larger one.
  *
  * @param cacheBytes the size limit for recent records cached for reads; at least 0. Uncommitted
  *     records are always kept
@@ -15,7 +15,11 @@ import java.util.Optional;
  * @param memory the budget that watches are charged to
  * @param checkpoints where and how often the key index is checkpointed, if at all
  */
-public record StateOptions(long cacheBytes, long historyBytes, MemoryBudget memory, Optional<CheckpointOptions> checkpoints) {
+public record StateOptions(
+        long cacheBytes,
+        long historyBytes,
+        MemoryBudget memory,
+        Optional<CheckpointOptions> checkpoints) {
     public static final StateOptions DEFAULT = new StateOptions(2L << 20, 2L << 20);
 
     public StateOptions {

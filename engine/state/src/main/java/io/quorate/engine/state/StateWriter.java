@@ -87,8 +87,8 @@ public final class StateWriter extends StateReader implements AutoCloseable {
 
     /**
      * Like {@link #open(StateStore)}, with the given options and watch dispatcher. Takes a few
-     * seconds per million records that are not in an index checkpoint. The caller keeps ownership of the store, and closes it after the
-     * state machine.
+     * seconds per million records that are not in an index checkpoint. The caller keeps ownership
+     * of the store, and closes it after the state machine.
      *
      * @param dispatcher runs the short tasks that deliver watch events; must run them promptly and
      *     never reject one
@@ -333,8 +333,8 @@ public final class StateWriter extends StateReader implements AutoCloseable {
 
     /**
      * Durably replaces the state with the snapshot in an installer. Uncommitted changes are
-     * discarded. Reads block while the key index is loaded. Watches then
-     * resume after the last revision that they received.
+     * discarded. Reads block while the key index is loaded. Watches then resume after the last
+     * revision that they received.
      */
     public void installSnapshot(SnapshotInstaller installer) {
         EtcdApplySettings ownSettings = state.protocol.etcdSettings();

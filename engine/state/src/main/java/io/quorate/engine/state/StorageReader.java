@@ -25,7 +25,8 @@ public final class StorageReader {
      * Keyspaces#CHECKPOINT_BLOCKS}.
      */
     public ReadView snapshotView() {
-        return state.options.checkpoints()
+        return state.options
+                .checkpoints()
                 .map(options -> CheckpointTransfer.send(view(), options.store()))
                 .orElseGet(this::view);
     }
@@ -57,7 +58,7 @@ public final class StorageReader {
     public long quotaBytes() {
         long retainedBytes =
                 state.components.compactor().retainedTombstoneBytes()
- + state.components.checkpointer().tombstoneLog().bytes()
+                        + state.components.checkpointer().tombstoneLog().bytes()
                         + state.v2Store.store().historyRecordBytes();
         return Math.max(0, state.store.sizeInUse() - retainedBytes);
     }

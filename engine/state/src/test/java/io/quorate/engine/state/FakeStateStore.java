@@ -180,7 +180,8 @@ public final class FakeStateStore implements StateStore {
             if (from != null) map = map.tailMap(from, true);
             if (to != null) map = map.headMap(to, false);
             var entries = (descending ? map.descendingMap() : map).entrySet().iterator();
-            return new MapCursor(entries, keyspace.equals(Keyspaces.KEY) ? scannedRecords : new AtomicInteger());
+            return new MapCursor(
+                    entries, keyspace.equals(Keyspaces.KEY) ? scannedRecords : new AtomicInteger());
         }
 
         private NavigableMap<byte[], byte[]> map(Keyspace keyspace) {

@@ -246,12 +246,22 @@ class IndexCheckpointTest {
     private static List<String> versions(StateWriter writer) {
         List<String> versions = new ArrayList<>();
         KeyIndex.ascend(
-                writer.state.snapshot.root(), null, null,
+                writer.state.snapshot.root(),
+                null,
+                null,
                 newest -> {
                     for (IndexEntry entry = newest; entry != null; entry = entry.older()) {
                         versions.add(
-                                List.of(Requests.text(entry.key).replace("k".repeat(2000), "..."), entry.mainRevision, entry.subRevision(), entry.tombstone(),
-                                        entry.createRevision(), entry.version(), entry.recordBytes()).toString());
+                                List.of(
+                                                Requests.text(entry.key)
+                                                        .replace("k".repeat(2000), "..."),
+                                                entry.mainRevision,
+                                                entry.subRevision(),
+                                                entry.tombstone(),
+                                                entry.createRevision(),
+                                                entry.version(),
+                                                entry.recordBytes())
+                                        .toString());
                     }
                     return true;
                 });
@@ -322,6 +332,7 @@ class IndexCheckpointTest {
                 };
         CheckpointStore files = new CheckpointFiles(checkpointDisk, DIRECTORY, Optional.of(hook));
         var options = new CheckpointOptions(files, MIN_CHANGES, 0);
-        return StateWriter.open(stateStore, StateOptions.DEFAULT.withCheckpoints(Optional.of(options)));
+        return StateWriter.open(
+                stateStore, StateOptions.DEFAULT.withCheckpoints(Optional.of(options)));
     }
 }

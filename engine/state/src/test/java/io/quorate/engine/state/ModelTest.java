@@ -2,6 +2,8 @@ package io.quorate.engine.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.engine.state.checkpoint.CheckpointFiles;
+import io.quorate.engine.state.checkpoint.CheckpointOptions;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.lease.Lease;
 import io.quorate.engine.state.model.Caller;
@@ -13,6 +15,7 @@ import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StateStore.Durability;
+import io.quorate.spi.storage.tck.SimulatedDisk;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -23,15 +26,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import io.quorate.spi.storage.tck.SimulatedDisk;
-import io.quorate.engine.state.checkpoint.CheckpointFiles;
-import io.quorate.engine.state.checkpoint.CheckpointOptions;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -39,8 +39,8 @@ import java.util.function.Supplier;
 
 /**
  * Model-based test: runs random commands and reads against both the state machine and a {@link
- * ReferenceModel}, and compares every result. Commits, crashes, compaction steps and index checkpoints occur at random
- * points.
+ * ReferenceModel}, and compares every result. Commits, crashes, compaction steps and index
+ * checkpoints occur at random points.
  *
  * <p>A failure prints its seed. Use {@code -Dquorate.state.seed=N} to replay it, and {@code
  * -Dquorate.state.steps=N} for a longer run.
@@ -230,7 +230,10 @@ class ModelTest {
         // Use tiny caches, so that reads also go to the store.
         var options = new StateOptions(random.nextInt(2000), random.nextInt(2000));
         var files = new CheckpointFiles(checkpointDisk, Path.of("/index"), Optional.empty());
-        state = StateWriter.open(store, options.withCheckpoints(Optional.of(new CheckpointOptions(files, 40, 0))));
+        state =
+                StateWriter.open(
+                        store,
+                        options.withCheckpoints(Optional.of(new CheckpointOptions(files, 40, 0))));
     }
 
     private interface Operation {

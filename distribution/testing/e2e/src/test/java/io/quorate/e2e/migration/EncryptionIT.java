@@ -7,11 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.protobuf.ByteString;
+
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
-import com.google.protobuf.ByteString;
 import io.quorate.e2e.framework.EtcdClient;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
@@ -44,7 +45,9 @@ final class EncryptionIT {
     private static final String KEY = "secret-v3-key";
     private static final String VALUE = "secret-v3-value";
 
-    private static final String[] COUNT_KEYS = {"get", KEY, "--prefix", "--count-only", "--consistency=s", "-w=fields"};
+    private static final String[] COUNT_KEYS = {
+        "get", KEY, "--prefix", "--count-only", "--consistency=s", "-w=fields"
+    };
 
     // The commands of docs/operations/encryption.md.
     private static final String CREATE_KEY =

@@ -46,7 +46,11 @@ public record NodeConfig(
      *     against the state share
      * @param indexCheckpoints empty if the key index is rebuilt at each start
      */
-    public record Storage(long checkpointBytes, long maxLogBytes, boolean stateInHeap, Optional<CheckpointOptions> indexCheckpoints) {}
+    public record Storage(
+            long checkpointBytes,
+            long maxLogBytes,
+            boolean stateInHeap,
+            Optional<CheckpointOptions> indexCheckpoints) {}
 
     /**
      * Returns a configuration with a new memory budget. Checkpoints depend on the entry count only.
@@ -60,7 +64,8 @@ public record NodeConfig(
                 peerUrls,
                 initialCluster,
                 settings.get(INITIAL_CLUSTER_TOKEN),
-new Storage(0, settings.get(BACKUP_MAX_LOG_SIZE), false, Optional.empty()), MemoryBudget.ofMaxHeap());
+                new Storage(0, settings.get(BACKUP_MAX_LOG_SIZE), false, Optional.empty()),
+                MemoryBudget.ofMaxHeap());
     }
 
     /** Returns the configuration of a single-member cluster with etcd's defaults. */
@@ -91,17 +96,18 @@ new Storage(0, settings.get(BACKUP_MAX_LOG_SIZE), false, Optional.empty()), Memo
 
     /** Returns a copy that checkpoints the key index. */
     public NodeConfig with(CheckpointOptions indexCheckpoints) {
-        var newStorage = new Storage(storage.checkpointBytes, storage.maxLogBytes, storage.stateInHeap, Optional.of(indexCheckpoints));
+        var newStorage =
+                new Storage(
+                        storage.checkpointBytes,
+                        storage.maxLogBytes,
+                        storage.stateInHeap,
+                        Optional.of(indexCheckpoints));
         return new NodeConfig(settings, peerUrls, initialCluster, clusterToken, newStorage, memory);
     }
 
     private NodeConfig with(Configuration newSettings, MemoryBudget newMemory) {
         return new NodeConfig(
-                newSettings,
-                peerUrls,
-                initialCluster,
-                clusterToken,
-storage, newMemory);
+                newSettings, peerUrls, initialCluster, clusterToken, storage, newMemory);
     }
 
     /** Returns the interval of Raft's logical clock, which is the heartbeat interval. */

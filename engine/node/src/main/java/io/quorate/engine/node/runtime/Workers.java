@@ -30,7 +30,8 @@ public interface Workers {
     }
 
     /**
-     * Returns an implementation with one platform thread per loop and long task, and one virtual thread per short task.
+     * Returns an implementation with one platform thread per loop and long task, and one virtual
+     * thread per short task.
      */
     static Workers threads() {
         return new Workers() {

@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * Streams a complete state in a format that is independent of the storage backend. Records are
- * sorted by keyspace and key, except for the blocks of an index checkpoint, which come first. Each is encoded as
+ * sorted by keyspace and key, except for the blocks of an index checkpoint, which come first. Each
+ * is encoded as
  *
  * <pre>
  * byte   keyspace ID
@@ -48,10 +49,15 @@ public final class SnapshotStreamCodec {
     private static final int HEAP_PER_FIELD_BYTE = 6;
 
     private static final byte[] PROTOCOL_KEY = MetaStore.key(ClusterProtocol.META_KEY);
+
     /** The blocks come first, because the sender may replace its checkpoint at any time. */
     private static final List<Keyspace> WITH_INDEX_CHECKPOINT =
-            Stream.of(List.of(Keyspaces.CHECKPOINT_BLOCKS), Keyspaces.ALL, List.of(Keyspaces.CHECKPOINT))
-                    .flatMap(List::stream).toList();
+            Stream.of(
+                            List.of(Keyspaces.CHECKPOINT_BLOCKS),
+                            Keyspaces.ALL,
+                            List.of(Keyspaces.CHECKPOINT))
+                    .flatMap(List::stream)
+                    .toList();
 
     private static final Map<Integer, Keyspace> KEYSPACES_BY_ID = indexKeyspacesById();
 
@@ -73,7 +79,8 @@ public final class SnapshotStreamCodec {
         write(view, WITH_INDEX_CHECKPOINT, target);
     }
 
-    private static void write(ReadView view, List<Keyspace> keyspaces, OutputStream target) throws IOException {
+    private static void write(ReadView view, List<Keyspace> keyspaces, OutputStream target)
+            throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target, BUFFER_BYTES));
         long recordCount = 0;
         var fairYield = new FairYield();

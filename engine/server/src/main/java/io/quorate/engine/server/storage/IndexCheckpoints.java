@@ -28,7 +28,9 @@ public final class IndexCheckpoints {
         StorageName name = StorageName.of(config.storage(), Part.STATE);
         Optional<BackupDecorator> decorator = Optional.empty();
         if (name.isDecorated()) {
-            decorator = BackupPlugins.findDecorator(plugins, name.decorator(), config.storage().settings());
+            decorator =
+                    BackupPlugins.findDecorator(
+                            plugins, name.decorator(), config.storage().settings());
             if (decorator.isEmpty()) {
                 LOG.log(
                         System.Logger.Level.INFO,
@@ -37,7 +39,8 @@ public final class IndexCheckpoints {
                 return Optional.empty();
             }
         }
-        var files = new CheckpointFiles(new NioFileIo(), MemberLayout.of(config).indexDir(), decorator);
+        var files =
+                new CheckpointFiles(new NioFileIo(), MemberLayout.of(config).indexDir(), decorator);
         return Optional.of(new CheckpointOptions(files));
     }
 }

@@ -5,7 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.engine.state.StateOptions;
 import io.quorate.engine.state.StateWriter;
+import io.quorate.engine.state.checkpoint.CheckpointFiles;
+import io.quorate.engine.state.checkpoint.CheckpointOptions;
+import io.quorate.engine.state.checkpoint.CheckpointStore;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdException;
 import io.quorate.spi.storage.HardState;
@@ -25,27 +29,24 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.io.IOException;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import io.quorate.engine.state.StateOptions;
-import io.quorate.engine.state.checkpoint.CheckpointFiles;
-import io.quorate.engine.state.checkpoint.CheckpointOptions;
-import io.quorate.engine.state.checkpoint.CheckpointStore;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 
 /**
  * Crash-tests the state machine on every pair of log and state plugins. Power is cut at successive
  * I/O calls: between a log write and its fsync, between fsync and apply, between apply and commit,
- * and during batched compaction, index checkpoints, defragmentation, log truncation and recovery itself.
+ * and during batched compaction, index checkpoints, defragmentation, log truncation and recovery
+ * itself.
  *
  * <p>After each restart, the state must match an in-memory state machine that applied the surviving
  * log, by HashKV, revision and compact revision. Every acknowledged write must be present exactly
@@ -148,7 +149,10 @@ class CrashMatrixIT {
                 log = logProvider.openLog(env(LOG_DIR, disk, logProvider, Part.LOG));
                 store = stateProvider.openState(env(STATE_DIR, disk, stateProvider, Part.STATE));
                 var checkpoints = new CheckpointOptions(new IntactCheckpoints(disk), 10, 0);
-                state = StateWriter.open(store, StateOptions.DEFAULT.withCheckpoints(Optional.of(checkpoints)));
+                state =
+                        StateWriter.open(
+                                store,
+                                StateOptions.DEFAULT.withCheckpoints(Optional.of(checkpoints)));
                 StateWriter oracle = recover(log, state);
                 for (int i = 1; i <= STEPS; i++) {
                     runRandomStep(log, state, oracle);
@@ -288,7 +292,8 @@ class CrashMatrixIT {
     }
 
     /** Fails the test where a member would rebuild its index because its checkpoint is damaged. */
-    private record IntactCheckpoints(SimulatedDisk disk, CheckpointStore files) implements CheckpointStore {
+    private record IntactCheckpoints(SimulatedDisk disk, CheckpointStore files)
+            implements CheckpointStore {
         IntactCheckpoints(SimulatedDisk disk) {
             this(disk, new CheckpointFiles(disk, Path.of("/simulated/index"), Optional.empty()));
         }

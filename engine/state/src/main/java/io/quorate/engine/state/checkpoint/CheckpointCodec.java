@@ -25,7 +25,8 @@ final class CheckpointCodec {
      *
      * @param currentRoot see {@link IndexCodec#write}
      */
-    static int write(Supplier<KeyIndex.Node> currentRoot, CheckpointStore.Writer writer) throws IOException {
+    static int write(Supplier<KeyIndex.Node> currentRoot, CheckpointStore.Writer writer)
+            throws IOException {
         var crc = new CRC32C();
         var blocks =
                 new OutputStream() {
@@ -44,7 +45,9 @@ final class CheckpointCodec {
                         }
                     }
                 };
-        var out = new DataOutputStream(new BufferedOutputStream(blocks, CheckpointStore.MAX_BLOCK_BYTES));
+        var out =
+                new DataOutputStream(
+                        new BufferedOutputStream(blocks, CheckpointStore.MAX_BLOCK_BYTES));
         IndexCodec.write(currentRoot, out);
         out.flush();
         writer.sync();
@@ -58,7 +61,9 @@ final class CheckpointCodec {
      * @param heapCheck runs before each block is decoded
      * @throws IOException if the checkpoint is missing, corrupt or not the one referred to
      */
-    static KeyIndex read(CheckpointStore store, CheckpointRef ref, RecordCache cache, Runnable heapCheck) throws IOException {
+    static KeyIndex read(
+            CheckpointStore store, CheckpointRef ref, RecordCache cache, Runnable heapCheck)
+            throws IOException {
         var crc = new CRC32C();
         try (CheckpointStore.Reader reader = store.open(ref.id())) {
             for (byte[] block; (block = reader.read()) != null; ) crc.update(block);

@@ -63,12 +63,14 @@ public final class CheckpointFiles implements CheckpointStore {
     @Override
     public List<Long> list() throws IOException {
         try {
-        return io.list(directory).stream()
-                .map(file -> String.valueOf(file.getFileName()))
-                .filter(NAME.asMatchPredicate())
-                .map(name -> Long.parseLong(name.replace(SUFFIX, "")))
-                .toList();
-        } catch (NoSuchFileException noDirectory) { return List.of(); }
+            return io.list(directory).stream()
+                    .map(file -> String.valueOf(file.getFileName()))
+                    .filter(NAME.asMatchPredicate())
+                    .map(name -> Long.parseLong(name.replace(SUFFIX, "")))
+                    .toList();
+        } catch (NoSuchFileException noDirectory) {
+            return List.of();
+        }
     }
 
     @Override
@@ -107,12 +109,17 @@ public final class CheckpointFiles implements CheckpointStore {
             if (blockNumber % BLOCKS_PER_SYNC == 0) {
                 if (blockNumber > 0) channel.sync(false);
                 if (io.usableBytes(directory) < MIN_FREE_BYTES) {
-                    throw new IOException("less than %d MiB is free in %s".formatted(MIN_FREE_BYTES >> 20, directory));
+                    throw new IOException(
+                            "less than %d MiB is free in %s"
+                                    .formatted(MIN_FREE_BYTES >> 20, directory));
                 }
             }
             String name = nextBlockName();
             byte[] stored = decorator.map(present -> present.encode(name, block)).orElse(block);
-            var header = ByteBuffer.allocate(HEADER_BYTES).putInt(stored.length).putInt(checksum(stored));
+            var header =
+                    ByteBuffer.allocate(HEADER_BYTES)
+                            .putInt(stored.length)
+                            .putInt(checksum(stored));
             channel.write(header.flip(), position);
             channel.write(ByteBuffer.wrap(stored), position + HEADER_BYTES);
             position += HEADER_BYTES + stored.length;
@@ -130,7 +137,8 @@ public final class CheckpointFiles implements CheckpointStore {
             if (start == channel.size()) return null;
             ByteBuffer header = ByteBuffer.wrap(readBytes(HEADER_BYTES));
             int length = header.getInt();
-            boolean isValid = length > 0 && length <= MAX_BLOCK_BYTES + BackupDecorator.MAX_OVERHEAD_BYTES;
+            boolean isValid =
+                    length > 0 && length <= MAX_BLOCK_BYTES + BackupDecorator.MAX_OVERHEAD_BYTES;
             byte[] stored = readBytes(isValid ? length : 0);
             if (!isValid || checksum(stored) != header.getInt()) {
                 throw new IOException("%s is corrupt at offset %d".formatted(path(id), start));

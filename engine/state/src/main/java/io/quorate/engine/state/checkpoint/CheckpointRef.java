@@ -23,7 +23,8 @@ record CheckpointRef(long id, long revision, int checksum) {
     private static final int BYTES = 2 * Long.BYTES + Integer.BYTES;
 
     static Optional<CheckpointRef> find(ReadView view) {
-        return Optional.ofNullable(view.get(Keyspaces.CHECKPOINT, KEY)).flatMap(CheckpointRef::decode);
+        return Optional.ofNullable(view.get(Keyspaces.CHECKPOINT, KEY))
+                .flatMap(CheckpointRef::decode);
     }
 
     static Optional<CheckpointRef> decode(byte[] record) {

@@ -19,9 +19,10 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Carries the index checkpoint in a snapshot, as the records of {@link Keyspaces#CHECKPOINT_BLOCKS}.
- * They have empty keys, and must precede those of {@link Keyspaces#CHECKPOINT}. No failure on
- * either side fails the snapshot: the receiver then rebuilds its index.
+ * Carries the index checkpoint in a snapshot, as the records of {@link
+ * Keyspaces#CHECKPOINT_BLOCKS}. They have empty keys, and must precede those of {@link
+ * Keyspaces#CHECKPOINT}. No failure on either side fails the snapshot: the receiver then rebuilds
+ * its index.
  */
 public final class CheckpointTransfer {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.state");
@@ -34,7 +35,8 @@ public final class CheckpointTransfer {
     }
 
     /** Returns an installer that stores the blocks in a checkpoint. It owns the given installer. */
-    public static SnapshotInstaller receive(SnapshotInstaller installer, Optional<CheckpointStore> store) {
+    public static SnapshotInstaller receive(
+            SnapshotInstaller installer, Optional<CheckpointStore> store) {
         return new ReceivingInstaller(installer, store);
     }
 
@@ -65,9 +67,15 @@ public final class CheckpointTransfer {
         }
 
         @Override
-        public Cursor cursor(Keyspace keyspace, byte @Nullable [] from, byte @Nullable [] toExclusive, boolean descending) {
+        public Cursor cursor(
+                Keyspace keyspace,
+                byte @Nullable [] from,
+                byte @Nullable [] toExclusive,
+                boolean descending) {
             Optional<CheckpointRef> ref =
-                    keyspace.equals(Keyspaces.CHECKPOINT_BLOCKS) ? CheckpointRef.find(view) : Optional.empty();
+                    keyspace.equals(Keyspaces.CHECKPOINT_BLOCKS)
+                            ? CheckpointRef.find(view)
+                            : Optional.empty();
             try {
                 if (ref.isPresent()) return new BlockCursor(store.open(ref.get().id()));
             } catch (IOException e) {
@@ -135,7 +143,8 @@ public final class CheckpointTransfer {
         public void put(Keyspace keyspace, byte[] key, byte[] value) {
             try {
                 if (keyspace.equals(Keyspaces.CHECKPOINT_BLOCKS)) putBlock(value);
-                else if (keyspace.equals(Keyspaces.CHECKPOINT) && Arrays.equals(key, CheckpointRef.KEY)) putRef(value);
+                else if (keyspace.equals(Keyspaces.CHECKPOINT)
+                        && Arrays.equals(key, CheckpointRef.KEY)) putRef(value);
                 else installer.put(keyspace, key, value);
             } catch (IOException e) {
                 warn(e);

@@ -87,7 +87,8 @@ public final class IndexCheckpointer implements AutoCloseable {
      *
      * @param heapCheck throws if the heap is almost full
      */
-    public IndexLoader.Loaded load(ReadView view, RecordCache cache, MetaStore meta, Runnable heapCheck) {
+    public IndexLoader.Loaded load(
+            ReadView view, RecordCache cache, MetaStore meta, Runnable heapCheck) {
         // Also without options, so that an offline tool leaves the checkpoint valid.
         current.ifPresent(ref -> tombstoneLog.keepAfter(ref.revision()));
         long currentId = current.map(CheckpointRef::id).orElse(0L);
@@ -98,11 +99,17 @@ public final class IndexCheckpointer implements AutoCloseable {
                 IndexLoader.Loaded loaded =
                         IndexLoader.replay(
                                 CheckpointCodec.read(options.get().store(), ref, cache, heapCheck),
-                                ref.revision(), view, meta);
+                                ref.revision(),
+                                view,
+                                meta);
                 LOG.log(
                         INFO,
                         "loaded the key index from its checkpoint",
-                        LogFields.of("checkpoint-revision", ref.revision(), "replayed-records", loaded.records()));
+                        LogFields.of(
+                                "checkpoint-revision",
+                                ref.revision(),
+                                "replayed-records",
+                                loaded.records()));
                 return loaded;
             } catch (IOException | RuntimeException e) {
                 LOG.log(
@@ -122,7 +129,11 @@ public final class IndexCheckpointer implements AutoCloseable {
      * @param snapshots supplies the latest published state, on any thread
      * @return whether the batch should be synced
      */
-    public boolean advance(KeyIndex index, Supplier<IndexSnapshot> snapshots, WriteBatch batch, Executor executor) {
+    public boolean advance(
+            KeyIndex index,
+            Supplier<IndexSnapshot> snapshots,
+            WriteBatch batch,
+            Executor executor) {
         if (options.isEmpty()) return false;
         this.executor = executor;
         if (pending != null) {
@@ -147,7 +158,8 @@ public final class IndexCheckpointer implements AutoCloseable {
         return false;
     }
 
-    private Optional<CheckpointRef> write(CheckpointStore store, long revision, Supplier<IndexSnapshot> snapshots) {
+    private Optional<CheckpointRef> write(
+            CheckpointStore store, long revision, Supplier<IndexSnapshot> snapshots) {
         Supplier<KeyIndex.Node> currentRoot =
                 () -> {
                     if (closed) throw new CancellationException();
@@ -193,10 +205,11 @@ public final class IndexCheckpointer implements AutoCloseable {
     public void onSync(CompletableFuture<Void> durable) {
         if (replacedIds.isEmpty()) return;
         Set<Long> ids = Set.copyOf(replacedIds);
-        Runnable cleanup = () -> {
-            deleteCheckpoints(ids::contains);
-            replacedIds.removeAll(ids);
-        };
+        Runnable cleanup =
+                () -> {
+                    deleteCheckpoints(ids::contains);
+                    replacedIds.removeAll(ids);
+                };
         var unused = durable.thenRun(() -> execute(cleanup));
     }
 
@@ -219,7 +232,10 @@ public final class IndexCheckpointer implements AutoCloseable {
                 if (isObsolete.test(id)) store.delete(id);
             }
         } catch (IOException e) {
-            LOG.log(WARNING, "cannot delete an index checkpoint", LogFields.of("error", e.toString()));
+            LOG.log(
+                    WARNING,
+                    "cannot delete an index checkpoint",
+                    LogFields.of("error", e.toString()));
         }
     }
 

@@ -43,7 +43,9 @@ public final class IndexCodec {
         out.writeBoolean(false);
     }
 
-    /** Returns the rest of the first leaf that has keys after the given one, or null if none has. */
+    /**
+     * Returns the rest of the first leaf that has keys after the given one, or null if none has.
+     */
     private static @Nullable Leaf nextLeaf(Node node, byte @Nullable [] lastKey) {
         if (node instanceof Inner inner) {
             for (int i = lastKey == null ? 0 : inner.childIndex(lastKey); i < inner.size; i++) {
@@ -87,10 +89,13 @@ public final class IndexCodec {
     private static List<Subtree> parents(List<Subtree> level) {
         List<Subtree> parents = new ArrayList<>();
         for (int from = 0; from < level.size(); from += CHILDREN_PER_NODE) {
-            List<Subtree> group = level.subList(from, Math.min(from + CHILDREN_PER_NODE, level.size()));
+            List<Subtree> group =
+                    level.subList(from, Math.min(from + CHILDREN_PER_NODE, level.size()));
             Node[] children = group.stream().map(Subtree::root).toArray(Node[]::new);
-            byte[][] separators = group.stream().skip(1).map(Subtree::separator).toArray(byte[][]::new);
-            parents.add(new Subtree(group.getFirst().separator, new Inner(0, children, separators)));
+            byte[][] separators =
+                    group.stream().skip(1).map(Subtree::separator).toArray(byte[][]::new);
+            parents.add(
+                    new Subtree(group.getFirst().separator, new Inner(0, children, separators)));
         }
         return parents;
     }

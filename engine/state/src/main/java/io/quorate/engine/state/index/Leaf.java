@@ -346,11 +346,11 @@ final class Leaf extends Node {
         }
         byte[] longKey = entry.key.length >= LONG_KEY_BYTES ? entry.key : null;
         return copy(
-                data,
-                overflow.insert(slot.index, longKey),
-                size + 1,
-                liveKeys + entry.liveCount(),
-                entry.mainRevision)
+                        data,
+                        overflow.insert(slot.index, longKey),
+                        size + 1,
+                        liveKeys + entry.liveCount(),
+                        entry.mainRevision)
                 .withGarbageAt(entry.tombstone() ? entry.mainRevision : KeyIndex.NO_GARBAGE);
     }
 
@@ -381,9 +381,10 @@ final class Leaf extends Node {
             page.set(data);
             long newRevision = Math.max(revision, entry.mainRevision);
             return new Leaf(page, overflow, size, newLiveKeys, newRevision, cache)
-.withGarbageAt(Math.min(garbageRevision, entry.mainRevision));
+                    .withGarbageAt(Math.min(garbageRevision, entry.mainRevision));
         }
-        return copy(data, newOverflow, size, newLiveKeys, entry.mainRevision).withGarbageAt(entry.mainRevision);
+        return copy(data, newOverflow, size, newLiveKeys, entry.mainRevision)
+                .withGarbageAt(entry.mainRevision);
     }
 
     /**
@@ -398,7 +399,8 @@ final class Leaf extends Node {
         byte[] data = splice(slot.data, newEnd, end, 0);
         setVersionsLength(data, slot.offset, newEnd - start);
         History history = overflow.history(slot.index).withoutBefore(mainRevision, subRevision);
-        return copy(data, overflow.withHistory(slot.index, history), size, liveKeys, revision).withRemainingGarbage();
+        return copy(data, overflow.withHistory(slot.index, history), size, liveKeys, revision)
+                .withRemainingGarbage();
     }
 
     private Leaf remove(Slot slot, byte[] key) {
@@ -407,7 +409,8 @@ final class Leaf extends Node {
             data = withShared(data, slot.offset, slot.sharedWithPrevious, key);
         }
         int newLiveKeys = newest(slot.data, slot.offset).tombstone ? liveKeys : liveKeys - 1;
-        return copy(data, overflow.remove(slot.index), size - 1, newLiveKeys, revision).withRemainingGarbage();
+        return copy(data, overflow.remove(slot.index), size - 1, newLiveKeys, revision)
+                .withRemainingGarbage();
     }
 
     @Override
@@ -438,14 +441,16 @@ final class Leaf extends Node {
         byte[] right = withShared(splice(data, 0, offset, 0), 0, 0, firstRightKey);
         int leftLiveKeys = liveKeysBefore(middle);
         return new Split(
-                copy(left, overflow.slice(0, middle), middle, leftLiveKeys, revision).withRemainingGarbage(),
-separator(lastLeftKey, firstRightKey),
+                copy(left, overflow.slice(0, middle), middle, leftLiveKeys, revision)
+                        .withRemainingGarbage(),
+                separator(lastLeftKey, firstRightKey),
                 copy(
-                        right,
-                        overflow.slice(middle, size),
-                        size - middle,
-                        liveKeys - leftLiveKeys,
-                        revision).withRemainingGarbage());
+                                right,
+                                overflow.slice(middle, size),
+                                size - middle,
+                                liveKeys - leftLiveKeys,
+                                revision)
+                        .withRemainingGarbage());
     }
 
     /** Returns the shortest separator of two leaves (Bayer and Unterauer, "Prefix B-trees"). */
@@ -463,11 +468,12 @@ separator(lastLeftKey, firstRightKey),
         byte[] data = Arrays.copyOf(head, head.length + tail.length);
         System.arraycopy(tail, 0, data, head.length, tail.length);
         return copy(
-                data,
-                overflow.append(size, right.overflow),
-                size + right.size,
-                liveKeys + right.liveKeys,
-                right.revision).withGarbageAt(right.garbageRevision);
+                        data,
+                        overflow.append(size, right.overflow),
+                        size + right.size,
+                        liveKeys + right.liveKeys,
+                        right.revision)
+                .withGarbageAt(right.garbageRevision);
     }
 
     /**

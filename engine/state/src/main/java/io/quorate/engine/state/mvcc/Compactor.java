@@ -33,13 +33,13 @@ import java.util.function.BiConsumer;
  * leaves the index at once. A full member could not otherwise free its memory, because a later
  * compaction needs a later revision, and thus a write.
  *
- * <p>A compaction runs through the {@linkplain Phase phases} in order. Unless it is hashed, its cost
- * depends on the garbage and not on the size of the store.
+ * <p>A compaction runs through the {@linkplain Phase phases} in order. Unless it is hashed, its
+ * cost depends on the garbage and not on the size of the store.
  *
  * <p>Deletions are added to the batch of the next commit. {@code scheduledCompactRev} is committed
  * with the command, and {@code finishedCompactRev} with the last step; after a crash in between,
- * the compaction restarts. A compaction that is requested while another is running waits for it, and of
- * several waiting ones only the last runs.
+ * the compaction restarts. A compaction that is requested while another is running waits for it,
+ * and of several waiting ones only the last runs.
  *
  * <p>Confined to the apply thread, except where noted.
  */
@@ -96,7 +96,6 @@ public final class Compactor {
 
     private volatile boolean hasCompactedHistory;
 
-
     /**
      * The revision of the last compaction whose final commit has completed. Guarded by {@link
      * #waiters}.
@@ -135,11 +134,17 @@ public final class Compactor {
         targetRevision = scheduledRevision;
         if (targetRevision > 0) {
             nextKey = firstKey(targetRevision);
-            scan(view, targetRevision + 1, new StepBudget(Long.MAX_VALUE, Long.MAX_VALUE), this::measure);
+            scan(
+                    view,
+                    targetRevision + 1,
+                    new StepBudget(Long.MAX_VALUE, Long.MAX_VALUE),
+                    this::measure);
             retainedTombstoneBytes = measuredTombstoneBytes;
         }
         interrupted = scheduledRevision > finishedRevision;
-        if (interrupted || KeyIndex.firstWithGarbage(index.root(), finishedRevision) != null) start();
+        if (interrupted || KeyIndex.firstWithGarbage(index.root(), finishedRevision) != null) {
+            start();
+}
     }
 
     /** Returns the revision of the last finished compaction, or -1 if there is none. */
@@ -262,7 +267,9 @@ public final class Compactor {
                         Math.min(end, targetRevision),
                         budget,
                         (key, record) -> {
-                            if (RevisionKey.isTombstone(key)) deleteTombstone(key, record, view, batch);
+                            if (RevisionKey.isTombstone(key)) {
+                                deleteTombstone(key, record, view, batch);
+}
                         });
             }
             case MEASURE -> scan(view, targetRevision + 1, budget, this::measure);
@@ -270,9 +277,14 @@ public final class Compactor {
         };
     }
 
-    /** Visits the records from {@link #nextKey} up to a revision, and returns false if some remain. */
+    /**
+     * Visits the records from {@link #nextKey} up to a revision, and returns false if some remain.
+     */
     private boolean scan(
-            ReadView view, long endRevision, StepBudget budget, BiConsumer<byte[], byte[]> visitor) {
+            ReadView view,
+            long endRevision,
+            StepBudget budget,
+            BiConsumer<byte[], byte[]> visitor) {
         byte[] end = firstKey(endRevision);
         if (Arrays.compareUnsigned(nextKey, end) >= 0) return true;
         try (Cursor cursor = view.cursor(Keyspaces.KEY, nextKey, end, false)) {
@@ -334,7 +346,8 @@ public final class Compactor {
         }
     }
 
-    private void deleteTombstone(byte[] revisionKey, byte[] record, ReadView view, WriteBatch batch) {
+    private void deleteTombstone(
+            byte[] revisionKey, byte[] record, ReadView view, WriteBatch batch) {
         tombstoneLog.add(revisionKey, record, view, batch);
         batch.delete(Keyspaces.KEY, revisionKey);
         deletedRecords++;

@@ -12,22 +12,21 @@ import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.LinkedHashMap;
-import java.io.ByteArrayOutputStream;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
@@ -125,7 +124,8 @@ class KeyIndexTest {
         Map<byte[], Long> garbageRevisions = new LinkedHashMap<>();
         model.forEach((key, versions) -> {
             if (versions.getLast().tombstone) garbageRevisions.put(key, versions.getLast().main);
-            else if (versions.size() > 1) garbageRevisions.put(key, versions.reversed().get(1).main);
+            else if (versions.size() > 1)
+                garbageRevisions.put(key, versions.reversed().get(1).main);
         });
         List<Long> revisions = garbageRevisions.values().stream().sorted().toList();
         for (int rank = 0; rank < revisions.size(); rank += 1 + random.nextInt(1 + rank)) {

@@ -165,9 +165,10 @@ final class Machine {
                         .with(MAX_LEARNERS, 2);
         NodeConfig config =
                 NodeConfig.of(
-                        values,
-                        urls,
-                        isFirstStart ? settings.initialCluster() : Map.of(name, urls)).with(new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0));
+                                values,
+                                urls,
+                                isFirstStart ? settings.initialCluster() : Map.of(name, urls))
+                        .with(new CheckpointOptions(disk.checkpoints(), CHANGES_PER_CHECKPOINT, 0));
         var cluster =
                 new ClusterEnvironment(
                         Optional.of(new SimulatedTransportFactory()),

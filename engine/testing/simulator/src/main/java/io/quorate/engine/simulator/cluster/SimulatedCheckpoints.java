@@ -89,7 +89,8 @@ final class SimulatedCheckpoints implements CheckpointStore {
     @Override
     public void delete(long id) {
         if (id == disk.durableState().checkpointId() || id == disk.currentState().checkpointId()) {
-            throw new InvariantViolationError("index checkpoint " + id + " is deleted while in use");
+            throw new InvariantViolationError(
+                    "index checkpoint " + id + " is deleted while in use");
         }
         blocksById.remove(id);
     }

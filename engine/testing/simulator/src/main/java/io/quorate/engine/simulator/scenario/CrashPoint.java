@@ -31,7 +31,10 @@ public record CrashPoint(Operation operation, Role role, Step step) {
 
     /** A member's part in an operation. */
     public enum Role {
-        /** The member starts, is added, promoted or removed, receives the snapshot or writes the checkpoint. */
+        /**
+         * The member starts, is added, promoted or removed, receives the snapshot or writes the
+         * checkpoint.
+         */
         SUBJECT,
         /** The member is the leader and not the subject. */
         LEADER,
@@ -111,7 +114,15 @@ public record CrashPoint(Operation operation, Role role, Step step) {
                 Step.TERM_STORED,
                 Step.STATE_REPLACED,
                 Step.LOG_RESET);
-        addPoints(all, Operation.INDEX_CHECKPOINT, Role.SUBJECT, Step.WRITING, Step.WRITTEN, Step.REFERENCED, Step.FLUSHED, Step.OLD_DELETED);
+        addPoints(
+                all,
+                Operation.INDEX_CHECKPOINT,
+                Role.SUBJECT,
+                Step.WRITING,
+                Step.WRITTEN,
+                Step.REFERENCED,
+                Step.FLUSHED,
+                Step.OLD_DELETED);
         // A member starts only after its addition is committed, so it learns that the entry is
         // committed as soon as it receives it.
         all.remove(new CrashPoint(Operation.ADD, Role.SUBJECT, Step.APPENDED));
