@@ -63,10 +63,10 @@ public final class Kv {
     /**
      * Returns a future that completes when the local state includes every write acknowledged before
      * this call, so that a subsequent local read is linearizable. Concurrent calls share one
-     * ReadIndex round. Fails with an {@link EtcdException}: TIMEOUT, OVERLOADED or STOPPED.
+     * ReadIndex round. Fails with an {@link EtcdException}: TIMEOUT or STOPPED.
      */
     public CompletableFuture<Void> readBarrier() {
-        return node.readBarrier();
+        return node.inbox.readBarrier();
     }
 
     /** Returns the v3 keys and their history in the local state. */

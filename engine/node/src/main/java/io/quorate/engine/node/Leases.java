@@ -59,7 +59,7 @@ public final class Leases {
      *     TIMEOUT_WAIT_APPLIED, NO_LEADER or STOPPED
      */
     public CompletableFuture<Long> renew(long id) {
-        return node.renewalLimit.start(() -> node.leases.renew(id));
+        return node.leases.renew(id);
     }
 
     /**
@@ -70,7 +70,7 @@ public final class Leases {
      * TIMEOUT_WAIT_APPLIED, NO_LEADER, LEADER_CHANGED or STOPPED.
      */
     public CompletableFuture<Optional<LeaseTimeToLive>> timeToLive(long id) {
-        return node.readLimit.start(() -> node.leases.timeToLive(id));
+        return node.leases.timeToLive(id);
     }
 
     /** Returns the IDs of the leases in the local state. The leader sorts them by expiry time. */

@@ -71,7 +71,6 @@ import io.quorate.engine.node.raft.ReadIndexQueue;
 import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.runtime.NodeRuntime;
-import io.quorate.engine.node.runtime.PendingRequestLimit;
 import io.quorate.engine.node.settings.FeatureGate;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -150,8 +149,6 @@ final class NodeComponents {
     final DiskSpaceMonitor diskMonitor;
     final ReplicaState replica;
     final RaftInbox inbox;
-    final PendingRequestLimit readLimit;
-    final PendingRequestLimit renewalLimit;
     final ProposalSubmitter submitter;
     final Proposer proposer;
     final AdmissionGate admission;
@@ -234,8 +231,6 @@ final class NodeComponents {
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
         this.replica =
                 new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
-        this.readLimit = new PendingRequestLimit(memory.reads());
-        this.renewalLimit = new PendingRequestLimit(memory.renewals());
         this.inbox = new RaftInbox(config, memory, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
@@ -371,7 +366,7 @@ final class NodeComponents {
                         peerClient,
                         task -> runtime.workers().execute("etcd-member-probe", task));
         this.admission =
-                new AdmissionGate(state, etcdMembers, this::readBarrier, proposer::propose);
+                new AdmissionGate(state, etcdMembers, inbox::readBarrier, proposer::propose);
 
         // Operations that need more than one proposal.
         this.leadershipTransfer =
@@ -395,11 +390,6 @@ final class NodeComponents {
                         peers.map(present -> createLeaseForwarder()),
                         replica::isLeader,
                         nanoTime);
-    }
-
-    /** Starts a ReadIndex request for a client, unless too many are pending. */
-    CompletableFuture<Void> readBarrier() {
-        return readLimit.start(inbox::readBarrier);
     }
 
     /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */

@@ -22,7 +22,6 @@ import io.quorate.spi.storage.StorageException;
 
 import org.junit.jupiter.api.Test;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -104,28 +103,6 @@ class BackpressureTest {
             writes = putMany(member, 18);
         }
         writes.forEach(write -> assertEquals(EtcdError.STOPPED, errorOf(write)));
-    }
-
-    @Test
-    void readBarriersAreRejectedWhenTooManyArePending() {
-        var store = new SimulatedStore();
-        try (var member = new TestMember(TestMember.CONFIG.with(memory), log, store).awaitReady()) {
-            store.stall();
-            long committed = member.node.cluster().committedIndex();
-            var write = member.put("k", "v");
-            TestCluster.until(() -> member.node.cluster().committedIndex() > committed);
-            List<CompletableFuture<Void>> reads = new ArrayList<>();
-            for (int i = 0; i < 6000; i++) reads.add(member.node.kv().readBarrier());
-            assertFalse(reads.getFirst().isDone());
-            assertEquals(EtcdError.OVERLOADED, errorOf(reads.getLast()));
-
-            store.release();
-
-            await(write);
-            await(reads.getFirst());
-            TestCluster.until(() -> memory.raft().usedBytes() == 0);
-            await(member.node.kv().readBarrier());
-        }
     }
 
     @Test

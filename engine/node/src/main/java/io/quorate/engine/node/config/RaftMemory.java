@@ -18,8 +18,6 @@ import java.util.List;
  * @param logBuffer the entries that were received or proposed, and are not durable yet. It has room
  *     for the writes in flight on four members
  * @param controlMessages the other messages from peers that the Raft loop has not processed yet
- * @param reads the pending read barriers and lease queries
- * @param renewals the pending lease renewals
  * @param inflightBytes the limit on unacknowledged entries per follower
  * @param applyBytes the limit on entries that are queued for the apply thread, and on changes that
  *     are not committed to the state store
@@ -30,8 +28,6 @@ public record RaftMemory(
         long waitingProposalBytes,
         MemoryPool logBuffer,
         MemoryPool controlMessages,
-        MemoryPool reads,
-        MemoryPool renewals,
         long inflightBytes,
         long applyBytes) {
 
@@ -52,8 +48,6 @@ public record RaftMemory(
                 config.memory().requests().capacityBytes(),
                 share.partition(4 * Math.max(eighth, config.get(MAX_REQUEST_BYTES))),
                 share.partition(Math.max(eighth, MIN_WINDOW_BYTES)),
-                share.partition(eighth),
-                share.partition(2 * eighth),
                 Math.max(eighth, MIN_WINDOW_BYTES),
                 Math.clamp(eighth, MIN_WINDOW_BYTES, MAX_APPLY_BYTES));
     }

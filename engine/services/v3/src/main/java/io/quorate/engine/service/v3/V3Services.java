@@ -117,7 +117,8 @@ public final class V3Services {
             ScheduledExecutorService timer) {
         Kv kv = node.kv();
         Maintenance maintenance = node.maintenance();
-        MemoryPool connections = node.memory().connections();
+        MemoryPool raft = node.memory().raft();
+        MemoryPool renewals = raft.partition(raft.capacityBytes());
         var responses = new Responses(node.cluster());
         var streamer = new ResponseStreamer(kv, responses, node.memory().responses());
         var readMetrics = new ReadMetrics(metrics, System::nanoTime);
@@ -143,8 +144,7 @@ public final class V3Services {
                                         timer,
                                         RandomGenerator.getDefault())
                                 .routes(),
-                        new LeaseService(node.leases(), kv, responses, streamer, connections)
-                                .routes(),
+                        new LeaseService(node.leases(), kv, responses, streamer, renewals).routes(),
                         new ClusterService(node.cluster(), responses, InstantSource.system())
                                 .routes(),
                         new MaintenanceService(
@@ -160,7 +160,11 @@ public final class V3Services {
                                 .routes(),
                         new LockService(queues, responses).routes(),
                         new ElectionService(
-                                        queues, node.watches(), responses, streamer, connections)
+                                        queues,
+                                        node.watches(),
+                                        responses,
+                                        streamer,
+                                        node.memory().connections())
                                 .routes())
                 .flatMap(List::stream)
                 .toList();

@@ -8,6 +8,7 @@ import io.quorate.api.http.http2.SendBatch;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.engine.service.v3.convert.GrpcStatuses;
+import io.quorate.engine.state.model.EtcdError;
 
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +24,9 @@ import java.util.function.LongFunction;
  * first failed renewal ends the stream, after the responses that precede it.
  *
  * <p>Backpressure: no further request is read while that limit is reached or the client does not
- * read its responses. One renewal is always allowed; each further one needs memory from a pool that
- * all streams share.
+ * read its responses. Renewals outlive a canceled stream, so its reservation does not cover them.
+ * They are charged to a pool that all streams share. Once a quarter of it is used, each stream has
+ * one renewal at a time. When it is full, renewals fail with OVERLOADED.
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /** Allows 10,000 renewals per second at a round-trip time of 100 ms to the leader. */
@@ -50,7 +52,6 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     // Guarded by this, as are the calls to the observer.
     private final Queue<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
-    private int reservedSlots;
     private boolean requested = true;
     private boolean halfClosed;
     private boolean ended;
@@ -85,6 +86,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (rejected || hasEnded()) return;
         CompletableFuture<LeaseKeepAliveResponse> response;
         try {
+            if (pool.usedBytes() >= pool.capacityBytes()) {
+                pool.recordRejection();
+                throw EtcdError.OVERLOADED.exception();
+            }
             response = renewLease.apply(request.getID());
         } catch (RuntimeException failure) {
             rejected = true;
@@ -92,7 +97,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         }
         synchronized (this) {
             requested = false;
+            pool.forceAcquire(RENEWAL_BYTES);
             inFlight.add(response);
+            // The stream may have ended on another thread.
+            if (ended) end();
             if (!response.isDone()) requestNext();
         }
         // On the leader, most renewals complete immediately and need no thread hand-off.
@@ -129,12 +137,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         ended = true;
         sender.set(null);
         // The renewals continue without the stream, so the lambda must not capture it.
-        MemoryPool slotPool = pool;
-        long bytes = (long) reservedSlots * RENEWAL_BYTES;
+        MemoryPool sharedPool = pool;
+        long bytes = (long) inFlight.size() * RENEWAL_BYTES;
         var unused =
                 CompletableFuture.allOf(inFlight.toArray(CompletableFuture<?>[]::new))
-                        .whenComplete((done, failure) -> slotPool.release(bytes));
-        reservedSlots = 0;
+                        .whenComplete((done, failure) -> sharedPool.release(bytes));
         inFlight.clear();
     }
 
@@ -157,23 +164,17 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         }
     }
 
-    /** Releases unused memory, and reads the next request if there is room for its renewal. */
+    /** Reads the next request if there is room for its renewal. */
     private synchronized void requestNext() {
-        if (reservedSlots > inFlight.size()) {
-            pool.release((long) (reservedSlots - inFlight.size()) * RENEWAL_BYTES);
-            reservedSlots = inFlight.size();
-        }
         if (ended || requested || inFlight.size() >= MAX_IN_FLIGHT || !observer.isReady()) return;
-        if (reservedSlots < inFlight.size()) {
-            if (!pool.tryAcquire(RENEWAL_BYTES)) return;
-            reservedSlots++;
-        }
+        if (!inFlight.isEmpty() && pool.usedBytes() >= pool.capacityBytes() / 4) return;
         requested = true;
         observer.request(1);
     }
 
     private void sendCompletedRenewals() {
         while (!inFlight.isEmpty() && inFlight.peek().isDone()) {
+            pool.release(RENEWAL_BYTES);
             observer.onNext(inFlight.remove().join());
         }
     }

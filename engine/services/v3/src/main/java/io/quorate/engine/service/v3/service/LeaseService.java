@@ -51,24 +51,24 @@ public final class LeaseService {
     private final Kv kv;
     private final Responses responses;
     private final ResponseStreamer streamer;
-    private final MemoryPool pipelinedRenewals;
+    private final MemoryPool renewals;
 
     /**
      * Creates the service.
      *
-     * @param connections the connections share of the memory budget
+     * @param renewals the memory for the renewals in flight; see {@link KeepAliveStream}
      */
     public LeaseService(
             Leases leases,
             Kv kv,
             Responses responses,
             ResponseStreamer streamer,
-            MemoryPool connections) {
+            MemoryPool renewals) {
         this.leases = leases;
         this.kv = kv;
         this.responses = responses;
         this.streamer = streamer;
-        this.pipelinedRenewals = connections.partition(connections.capacityBytes() / 16);
+        this.renewals = renewals;
     }
 
     /** Returns the methods of this service. */
@@ -131,7 +131,7 @@ public final class LeaseService {
                         observer ->
                                 new KeepAliveStream(
                                         (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
-                                        pipelinedRenewals,
+                                        renewals,
                                         id -> renew(id, context)))
                 .startCall(call, headers);
     }

@@ -31,7 +31,7 @@ class KeepAliveStreamTest {
 
     private final RecordingObserver observer = new RecordingObserver();
     private final List<CompletableFuture<LeaseKeepAliveResponse>> renewals = new ArrayList<>();
-    private final MemoryPool pool = new MemoryPool("connections", 1 << 20);
+    private final MemoryPool pool = new MemoryPool("raft", 4 << 20);
     private final KeepAliveStream stream =
             new KeepAliveStream(
                     observer,
@@ -85,8 +85,27 @@ class KeepAliveStreamTest {
     }
 
     @Test
-    void oneRenewalAtATimeRunsWhileThePoolIsFull() throws InterruptedException {
+    void renewalIsRejectedWhileThePoolIsFull() throws InterruptedException {
         pool.forceAcquire(pool.capacityBytes());
+        sendRequest(0);
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, observer.sent.take());
+        assertEquals(0, renewals.size());
+        assertEquals(pool.capacityBytes(), pool.usedBytes());
+    }
+
+    @Test
+    void onlyRenewalOfACanceledStreamStaysCharged() {
+        observer.ready = false;
+        sendRequest(0);
+        stream.onError(Status.CANCELLED.asException());
+        assertEquals(KeepAliveStream.RENEWAL_BYTES, pool.usedBytes());
+        completeRenewal(0);
+        assertEquals(0, pool.usedBytes());
+    }
+
+    @Test
+    void oneRenewalAtATimeRunsWhileThePoolIsLow() throws InterruptedException {
+        pool.forceAcquire(pool.capacityBytes() / 4);
         for (int id = 0; id < 3; id++) {
             sendRequest(id);
             assertEquals(0, observer.demand.availablePermits());
