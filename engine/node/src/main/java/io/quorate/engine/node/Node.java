@@ -155,7 +155,6 @@ public final class Node implements AutoCloseable {
 
     private void tick() {
         components.raftLoop.tick();
-        components.submitter.tick();
         components.peers.ifPresent(PeerManager::tick);
         components.leases.tick();
         components.v2Expirer.tick();

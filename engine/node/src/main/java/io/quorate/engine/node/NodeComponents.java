@@ -243,7 +243,7 @@ final class NodeComponents {
         this.pendingProposals = new PendingProposals(metrics);
         this.submitter =
                 new ProposalSubmitter(
-                        config, memory, requestIds, pendingProposals, inbox, metrics, nanoTime);
+                        config, requestIds, pendingProposals, inbox, metrics, runtime);
         this.proposer =
                 new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
 

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 /** Tests that backlogs stay within the Raft share of the memory budget. */
 class BackpressureTest {
 
-    /** Has room for 750 kB of writes in flight and 5 MB of waiting writes. */
+    /** Has room for 750 kB of writes in flight. */
     private static final long HEAP_BYTES = 100_000_000;
 
     private static final String VALUE = "v".repeat(300_000);
@@ -48,19 +48,18 @@ class BackpressureTest {
     }
 
     @Test
-    void writesWaitForMemoryAndAreRejectedWhenTooManyWait() {
+    void writesWaitForRoomInTheWindow() {
         try (TestMember member = startMember()) {
             log.stall();
             List<CompletableFuture<Result>> writes = putMany(member, 18);
             assertEquals(2, member.node.maintenance().pendingProposalCount());
             assertEquals(16, memory.raft().waiterCount());
-            assertEquals(EtcdError.OVERLOADED, errorOf(member.put("rejected", VALUE)));
 
             log.release();
 
             writes.forEach(TestMember::await);
             assertEquals(18, member.getAll().count());
-            assertEquals(1, memory.raft().rejectionCount());
+            assertEquals(0, memory.raft().rejectionCount());
             TestCluster.until(() -> memory.raft().usedBytes() == 0);
         }
     }
@@ -74,6 +73,7 @@ class BackpressureTest {
             member.advanceClock(TestMember.CONFIG.requestTimeout());
 
             assertEquals(EtcdError.OVERLOADED, errorOf(writes.getLast()));
+            assertEquals(16, memory.raft().rejectionCount());
             log.release();
             await(member.put("after", "v"));
             assertNull(member.get("k17"));

@@ -12,9 +12,6 @@ import java.util.List;
  * stage has its own limit, so that a backlog in one cannot starve another. The stages of a write
  * share the entry's array, so their limits overlap.
  *
- * @param proposals the local writes in flight
- * @param priorityProposals the other local proposals in flight, such as deletes and alarms
- * @param waitingProposalBytes the limit on proposals that wait for one of these two pools
  * @param logBuffer the entries that were received or proposed, and are not durable yet. It has room
  *     for the writes in flight on four members
  * @param controlMessages the other messages from peers that the Raft loop has not processed yet
@@ -23,9 +20,6 @@ import java.util.List;
  *     are not committed to the state store
  */
 public record RaftMemory(
-        MemoryPool proposals,
-        MemoryPool priorityProposals,
-        long waitingProposalBytes,
         MemoryPool logBuffer,
         MemoryPool controlMessages,
         long inflightBytes,
@@ -42,10 +36,6 @@ public record RaftMemory(
         MemoryPool share = config.memory().raft();
         long eighth = Math.max(1, share.capacityBytes() / 8);
         return new RaftMemory(
-                share.partition(eighth),
-                share.partition(Math.max(1, eighth / 4)),
-                // A waiting proposal is a request body, which its transport has already reserved.
-                config.memory().requests().capacityBytes(),
                 share.partition(4 * Math.max(eighth, config.get(MAX_REQUEST_BYTES))),
                 share.partition(Math.max(eighth, MIN_WINDOW_BYTES)),
                 Math.max(eighth, MIN_WINDOW_BYTES),

@@ -7,13 +7,13 @@ import io.quorate.engine.node.apply.ApplyObserver;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.metrics.NodeMetrics;
 import io.quorate.engine.node.raft.PendingProposal;
 import io.quorate.engine.node.raft.PendingProposals;
 import io.quorate.engine.node.raft.ProposalTimeline;
 import io.quorate.engine.node.raft.RaftEvent;
 import io.quorate.engine.node.raft.RaftInbox;
+import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.raft.confchange.ConfChangeCodec;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.command.Result;
@@ -25,15 +25,19 @@ import io.quorate.engine.v2store.V2Command;
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Encodes the commands that the {@link Proposer} has admitted, registers them and posts them to the
  * Raft loop. Thread-safe.
  *
- * <p>A proposal first reserves its memory, and waits if there is none; see {@link
- * ProposalThrottle}. Commands that an operator needs during an overload have their own pool, and
- * the member's own commands never wait.
+ * <p>Only a window of the clients' proposals is in flight, so that a burst does not overflow the
+ * queue to the leader, which would drop it. The others wait in FIFO order. Their number needs no
+ * limit, because each caller keeps the memory of its request. Commands that an operator needs
+ * during an overload have their own window, and the member's own commands never wait.
  */
 public final class ProposalSubmitter {
     /** The heap size of a pending proposal and its futures, without the data. */
@@ -48,30 +52,28 @@ public final class ProposalSubmitter {
     private final LongSupplier nanoTime;
     private final int maxRequestBytes;
     private final long timeoutNanos;
-    private final ProposalThrottle writeThrottle;
-    private final ProposalThrottle priorityThrottle;
+    private final Executor executor;
+    private final MemoryPool writeWindow;
+    private final MemoryPool priorityWindow;
 
     public ProposalSubmitter(
             NodeConfig config,
-            RaftMemory memory,
             RequestIdGenerator requestIds,
             PendingProposals pendingProposals,
             RaftInbox inbox,
             NodeMetrics metrics,
-            LongSupplier nanoTime) {
+            NodeRuntime runtime) {
         this.requestIds = requestIds;
         this.pendingProposals = pendingProposals;
         this.inbox = inbox;
         this.metrics = metrics;
-        this.nanoTime = nanoTime;
+        this.nanoTime = runtime.nanoTime();
+        this.executor = task -> runtime.workers().execute("waiting-proposal", task);
         this.maxRequestBytes = config.get(MAX_REQUEST_BYTES);
         this.timeoutNanos = config.requestTimeout().toNanos();
-        long maxWaitingBytes = memory.waitingProposalBytes();
-        this.writeThrottle =
-                new ProposalThrottle(memory.proposals(), maxWaitingBytes, timeoutNanos, nanoTime);
-        this.priorityThrottle =
-                new ProposalThrottle(
-                        memory.priorityProposals(), maxWaitingBytes / 4, timeoutNanos, nanoTime);
+        MemoryPool share = config.memory().raft();
+        this.writeWindow = share.partition(Math.ceilDiv(share.capacityBytes(), 8));
+        this.priorityWindow = share.partition(Math.ceilDiv(share.capacityBytes(), 32));
     }
 
     /**
@@ -92,24 +94,42 @@ public final class ProposalSubmitter {
         if (data.length > maxRequestBytes) {
             return CompletableFuture.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
         }
-        ProposalThrottle throttle = throttleFor(command);
-        long bytes = heapBytes(data);
-        if (term != ANY_TERM || idempotent) {
-            throttle.pool().forceAcquire(bytes);
-        } else if (!throttle.pool().tryAcquire(bytes)) {
-            // Encode again afterwards, so that a waiting proposal holds no second copy.
-            return throttle.acquire(bytes)
-                    .thenCompose(admitted ->
-                            post(
-                                    id,
-                                    command,
-                                    caller,
-                                    encode(id, command, caller, nativeOnly),
-                                    term,
-                                    idempotent,
-                                    timeline));
+        Function<byte[], CompletableFuture<Result>> post =
+                encoded -> post(id, command, caller, encoded, term, idempotent, timeline);
+        // A physical compaction stays pending for minutes, and would block the window.
+        if (term != ANY_TERM || idempotent || command instanceof Command.Compact) {
+            return post.apply(data);
         }
-        return post(id, command, caller, data, term, idempotent, timeline);
+        MemoryPool window = hasPriority(command) ? priorityWindow : writeWindow;
+        long bytes = PROPOSAL_OVERHEAD_BYTES + (long) data.length;
+        CompletableFuture<Result> result =
+                window.tryAcquire(bytes)
+                        ? post.apply(data)
+                        // Encodes again, so that a waiting proposal holds no second copy.
+                        : afterWaiting(
+                                window,
+                                bytes,
+                                () -> post.apply(encode(id, command, caller, nativeOnly)));
+        var unused = result.whenComplete((done, thrown) -> window.release(bytes));
+        return result;
+    }
+
+    /**
+     * Reserves room in a window, and then posts a proposal unless it has waited too long. The wait
+     * needs no timer, because the proposals in flight time out or fail when the member stops.
+     */
+    private CompletableFuture<Result> afterWaiting(
+            MemoryPool window, long bytes, Supplier<CompletableFuture<Result>> post) {
+        long deadline = nanoTime.getAsLong() + timeoutNanos;
+        // Asynchronous, because the apply thread makes the room, and a rejection makes more.
+        return window.acquire(bytes)
+                .thenComposeAsync(
+                        _ -> {
+                            if (nanoTime.getAsLong() - deadline < 0) return post.get();
+                            window.recordRejection();
+                            return CompletableFuture.failedFuture(EtcdError.OVERLOADED.exception());
+                        },
+                        executor);
     }
 
     private static byte[] encode(long id, Command command, Caller caller, boolean nativeOnly) {
@@ -120,15 +140,6 @@ public final class ProposalSubmitter {
         return nativeOnly ? CommandCodec.withRequiredProtocol(data, ClusterProtocol.NATIVE) : data;
     }
 
-    private ProposalThrottle throttleFor(Command command) {
-        return hasPriority(command) ? priorityThrottle : writeThrottle;
-    }
-
-    private static long heapBytes(byte[] data) {
-        return PROPOSAL_OVERHEAD_BYTES + (long) data.length;
-    }
-
-    /** Posts a proposal whose memory is reserved, and releases the memory when it completes. */
     private CompletableFuture<Result> post(
             long id,
             Command command,
@@ -150,9 +161,6 @@ public final class ProposalSubmitter {
                         new CompletableFuture<>());
         if (timeline != null) proposal = proposal.withTimeline(timeline);
         recordLatencyOnCompletion(proposal);
-        MemoryPool pool = throttleFor(command).pool();
-        long bytes = heapBytes(data);
-        var unused = proposal.future().whenComplete((result, thrown) -> pool.release(bytes));
         if (pendingProposals.add(proposal)) {
             inbox.post(new RaftEvent.Propose(proposal));
         }
@@ -173,12 +181,6 @@ public final class ProposalSubmitter {
                                         type, thrown == null, nanoTime.getAsLong() - start));
     }
 
-    /** Rejects the proposals that have waited too long for memory. Called at each Raft tick. */
-    public void tick() {
-        writeThrottle.tick();
-        priorityThrottle.tick();
-    }
-
     /** Returns the number of proposals in flight. */
     public int pendingCount() {
         return pendingProposals.count();
@@ -186,8 +188,6 @@ public final class ProposalSubmitter {
 
     /** Fails all pending and future proposals with STOPPED. */
     public void close() {
-        writeThrottle.close();
-        priorityThrottle.close();
         pendingProposals.close();
     }
 
