@@ -18,7 +18,6 @@ import io.quorate.engine.node.apply.CompactionScheduler;
 import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.node.apply.EntryApplier;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaderConfirmation;
 import io.quorate.engine.node.lease.LeaseForwarder;
 import io.quorate.engine.node.lease.LeaseManager;
@@ -175,7 +174,6 @@ final class NodeComponents {
 
     private final StateWriter writer;
 
-    private final RaftMemory memory;
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
 
@@ -201,7 +199,6 @@ final class NodeComponents {
             NodeRuntime runtime,
             Runnable halt) {
         this.config = config;
-        this.memory = RaftMemory.of(config);
         this.runtime = runtime;
         this.subscriber = listener.logSubscriber();
         this.nanoTime = runtime.nanoTime();
@@ -231,7 +228,7 @@ final class NodeComponents {
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
         this.replica =
                 new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
-        this.inbox = new RaftInbox(config, memory, nanoTime, shutdown::isStopping);
+        this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
@@ -334,7 +331,7 @@ final class NodeComponents {
                 new RaftLogStorage(
                         log,
                         metrics.logBytesWritten::add,
-                        memory.logBuffer().capacityBytes(),
+                        config.logBufferBytes(),
                         state.applied().index(),
                         bootstrap.conf(),
                         snapshots,
@@ -511,10 +508,10 @@ final class NodeComponents {
                                 state.applied().index(),
                                 ASYNC_STORAGE_WRITES,
                                 MAX_MESSAGE_BYTES,
-                                memory.applyBytes(),
+                                config.applyBytes(),
                                 NO_LIMIT,
                                 MAX_INFLIGHT_MESSAGES,
-                                memory.inflightBytes(),
+                                config.replicationWindowBytes(),
                                 CHECK_QUORUM,
                                 config.get(PRE_VOTE),
                                 DISABLE_PROPOSAL_FORWARDING,
@@ -531,7 +528,7 @@ final class NodeComponents {
         var checkpointer =
                 new Checkpointer(
                         config,
-                        memory.applyBytes(),
+                        config.applyBytes(),
                         log::sizeOnDisk,
                         nanoTime,
                         metrics.checkpoints,
@@ -580,7 +577,6 @@ final class NodeComponents {
         var logWriter =
                 new LogWriter(
                         storage,
-                        memory.logBuffer(),
                         diskMonitor,
                         new LogCompactor(config, subscriber),
                         inbox,
@@ -588,7 +584,6 @@ final class NodeComponents {
         var proposals =
                 new ProposalQueue(
                         config,
-                        memory.logBuffer(),
                         pendingProposals,
                         replica,
                         inbox,

@@ -5,6 +5,7 @@ import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIEN
 import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.node.settings.MemberSettings.ELECTION_TIMEOUT;
 import static io.quorate.engine.node.settings.MemberSettings.HEARTBEAT_INTERVAL;
+import static io.quorate.engine.node.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.node.settings.MemberSettings.NAME;
 
 import io.quorate.api.common.memory.MemoryBudget;
@@ -39,6 +40,8 @@ public record NodeConfig(
         MemoryBudget memory,
         boolean stateInHeap) {
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(5);
+    private static final long MIN_WINDOW_BYTES = 1 << 20;
+    private static final long MAX_APPLY_BYTES = 16 << 20;
 
     /**
      * Returns a configuration with a new memory budget. Checkpoints depend on the entry count only.
@@ -114,6 +117,27 @@ public record NodeConfig(
     /** Returns the timeout of proposals and reads, which allows for two elections. */
     public Duration requestTimeout() {
         return BASE_TIMEOUT.plus(electionTimeout().multipliedBy(2));
+    }
+
+    /** Returns the limit on unacknowledged entries per follower, in bytes. */
+    public long replicationWindowBytes() {
+        return Math.max(memory.raft().capacityBytes() / 8, MIN_WINDOW_BYTES);
+    }
+
+    /**
+     * Returns the limit on entries that are not durable yet, in bytes. It has room for the writes
+     * in flight on four members.
+     */
+    public long logBufferBytes() {
+        return Math.max(memory.raft().capacityBytes() / 2, 4L * get(MAX_REQUEST_BYTES));
+    }
+
+    /**
+     * Returns the limit on entries that are queued for the apply thread, and on changes that are
+     * not committed to the state store, in bytes.
+     */
+    public long applyBytes() {
+        return Math.min(replicationWindowBytes(), MAX_APPLY_BYTES);
     }
 
     /** Returns the minimum lease TTL in seconds: 1.5 election timeouts, rounded up. */

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.Message;
@@ -48,7 +47,7 @@ final class AppendCoalescer {
         return first.type() == MessageType.APP
                 && first.term() == second.term()
                 && first.index() + first.entries().size() == second.index()
-                && RaftMemory.heapBytes(first.entries()) + RaftMemory.heapBytes(second.entries())
+                && Entry.heapBytes(first.entries()) + Entry.heapBytes(second.entries())
                         <= MAX_MERGED_BYTES;
     }
 

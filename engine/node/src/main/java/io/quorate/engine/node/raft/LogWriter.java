@@ -1,6 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.DiskSpaceMonitor;
 import io.quorate.engine.node.storage.LogWriteQueue;
@@ -26,13 +25,11 @@ public final class LogWriter {
     /**
      * Creates a writer.
      *
-     * @param logBuffer charged for the entries that are not durable yet
      * @param diskMonitor notified when the log runs out of space
      * @param install installs a snapshot after all entries that are being applied
      */
     public LogWriter(
             RaftLogStorage storage,
-            MemoryPool logBuffer,
             DiskSpaceMonitor diskMonitor,
             LogCompactor compactor,
             RaftInbox inbox,
@@ -41,10 +38,7 @@ public final class LogWriter {
         this.compactor = compactor;
         this.writes =
                 new LogWriteQueue(
-                        storage,
-                        logBuffer,
-                        diskMonitor,
-                        () -> inbox.post(RaftEvent.Signal.WRITE_COMPLETED));
+                        storage, diskMonitor, () -> inbox.post(RaftEvent.Signal.WRITE_COMPLETED));
         this.snapshotApplier = new SnapshotApplier(storage, diskMonitor, writes, install);
     }
 

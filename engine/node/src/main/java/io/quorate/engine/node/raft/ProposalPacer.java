@@ -1,6 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.protocol.Message;
 
@@ -30,7 +29,6 @@ public final class ProposalPacer {
     /** The size at which a batch outweighs the fixed cost of a round. */
     static final long FULL_BATCH_BYTES = 256 << 10;
 
-    private final MemoryPool logBuffer;
     private final long fullBatchBytes;
     private final LongSupplier nanoTime;
     private final Workers workers;
@@ -46,14 +44,13 @@ public final class ProposalPacer {
     /**
      * Creates a pacer.
      *
-     * @param logBuffer charged for the forwarded proposals that are held
+     * @param logBufferBytes the size of the buffer against which held proposals count
      * @param wakeup makes the Raft loop run an iteration; called on any thread
      */
     public ProposalPacer(
-            MemoryPool logBuffer, LongSupplier nanoTime, Workers workers, Runnable wakeup) {
-        this.logBuffer = logBuffer;
+            long logBufferBytes, LongSupplier nanoTime, Workers workers, Runnable wakeup) {
         // A full buffer would block the connections that carry the awaited acknowledgments.
-        this.fullBatchBytes = Math.min(FULL_BATCH_BYTES, logBuffer.capacityBytes() / 8);
+        this.fullBatchBytes = Math.min(FULL_BATCH_BYTES, logBufferBytes / 8);
         this.nanoTime = nanoTime;
         this.workers = workers;
         this.wakeup = wakeup;
@@ -66,10 +63,13 @@ public final class ProposalPacer {
 
     /** Holds a PROP message until the next round. */
     void addForwarded(Message proposal) {
-        long bytes = new RaftEvent.Step(List.of(proposal)).heapBytes();
-        logBuffer.forceAcquire(bytes);
-        forwardedBytes += bytes;
+        forwardedBytes += new RaftEvent.Step(List.of(proposal)).heapBytes();
         forwarded.add(proposal);
+    }
+
+    /** Returns the approximate heap size of the held PROP messages. */
+    long forwardedBytes() {
+        return forwardedBytes;
     }
 
     boolean hasForwarded() {
@@ -120,7 +120,6 @@ public final class ProposalPacer {
         if (forwarded.isEmpty()) return List.of();
         List<Message> proposals = forwarded;
         forwarded = new ArrayList<>();
-        logBuffer.release(forwardedBytes);
         forwardedBytes = 0;
         return proposals;
     }

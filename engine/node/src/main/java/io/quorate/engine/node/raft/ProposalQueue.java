@@ -1,6 +1,5 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -51,13 +50,11 @@ public final class ProposalQueue {
     /**
      * Creates an empty queue.
      *
-     * @param logBuffer charged for the forwarded proposals that are held
      * @param timeoutError returns the error for a proposal with this deadline that has timed out
      * @param revocationDelayNanos how long a deposed leader may renew leases after an election
      */
     public ProposalQueue(
             NodeConfig config,
-            MemoryPool logBuffer,
             PendingProposals proposals,
             ReplicaState replica,
             RaftInbox inbox,
@@ -70,10 +67,10 @@ public final class ProposalQueue {
         this.revocationDelayNanos = revocationDelayNanos;
         this.nanoTime = runtime.nanoTime();
         this.forwardedProposals =
-                new ForwardedProposalBuffer(config.electionTicks(), logBuffer.capacityBytes());
+                new ForwardedProposalBuffer(config.electionTicks(), config.logBufferBytes());
         this.pacer =
                 new ProposalPacer(
-                        logBuffer,
+                        config.logBufferBytes(),
                         nanoTime,
                         runtime.workers(),
                         () -> inbox.post(RaftEvent.Signal.PROPOSALS_DUE));
@@ -98,6 +95,11 @@ public final class ProposalQueue {
     /** Returns whether local proposals are waiting, and Raft has not just dropped them. */
     boolean hasLocal() {
         return !waitingProposals.isEmpty() && !proposalsPaused;
+    }
+
+    /** Returns the approximate heap size of the forwarded proposals that wait for a round. */
+    long forwardedBytes() {
+        return pacer.forwardedBytes();
     }
 
     boolean hasForwarded() {

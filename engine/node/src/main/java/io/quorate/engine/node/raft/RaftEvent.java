@@ -1,9 +1,9 @@
 package io.quorate.engine.node.raft;
 
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.raft.RaftStatus;
 import io.quorate.engine.raft.confchange.ConfChange;
+import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.Message;
 import io.quorate.engine.raft.protocol.MessageType;
 import io.quorate.spi.storage.LogPosition;
@@ -28,7 +28,7 @@ public sealed interface RaftEvent {
             long bytes = 0;
             for (Message message : messages) {
                 if (writesLog(message)) {
-                    bytes += MESSAGE_OVERHEAD_BYTES + RaftMemory.heapBytes(message.entries());
+                    bytes += MESSAGE_OVERHEAD_BYTES + Entry.heapBytes(message.entries());
                 }
             }
             return bytes;
@@ -42,7 +42,7 @@ public sealed interface RaftEvent {
                     bytes +=
                             MESSAGE_OVERHEAD_BYTES
                                     + message.context().length
-                                    + RaftMemory.heapBytes(message.entries());
+                                    + Entry.heapBytes(message.entries());
                 }
             }
             return bytes;

@@ -1,7 +1,6 @@
 package io.quorate.engine.node.raft;
 
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.raft.RaftStatus;
@@ -20,10 +19,8 @@ public final class RaftInbox {
     // The loop drains the mailbox, releases the memory of the messages in it, and compares the
     // deadlines of its requests with this clock.
     final Mailbox<RaftEvent> mailbox = new Mailbox<>();
-    final RaftMemory memory;
+    final InboundThrottle throttle;
     final LongSupplier nanoTime;
-
-    private final InboundThrottle throttle;
 
     private final long timeoutNanos;
     private final BooleanSupplier isStopping;
@@ -31,16 +28,10 @@ public final class RaftInbox {
     /**
      * Creates an inbox.
      *
-     * @param memory accounts for the messages from peers
      * @param isStopping whether the member is stopping
      */
-    public RaftInbox(
-            NodeConfig config,
-            RaftMemory memory,
-            LongSupplier nanoTime,
-            BooleanSupplier isStopping) {
-        this.memory = memory;
-        this.throttle = new InboundThrottle(memory, config.electionTimeout().dividedBy(4));
+    public RaftInbox(NodeConfig config, LongSupplier nanoTime, BooleanSupplier isStopping) {
+        this.throttle = new InboundThrottle(config);
         this.nanoTime = nanoTime;
         this.timeoutNanos = config.requestTimeout().toNanos();
         this.isStopping = isStopping;

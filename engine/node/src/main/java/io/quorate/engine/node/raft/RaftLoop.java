@@ -3,7 +3,6 @@ package io.quorate.engine.node.raft;
 import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
@@ -52,7 +51,7 @@ public final class RaftLoop implements EventLoop {
     private static final int MAX_WRITE_BACKLOG = 1 << 14;
 
     private final Mailbox<RaftEvent> mailbox;
-    private final RaftMemory memory;
+    private final InboundThrottle throttle;
     private final LongSupplier nanoTime;
     private final Deque<RaftEvent> events = new ArrayDeque<>();
     private final AtomicBoolean tickPosted = new AtomicBoolean();
@@ -68,9 +67,6 @@ public final class RaftLoop implements EventLoop {
     private final Callbacks callbacks;
     private final List<PendingLeaderTransfer> transfers = new ArrayList<>();
     private final long initialCommit;
-
-    // The part of the log buffer that the messages stepped in this iteration have reserved.
-    private long steppedBytes;
 
     // Whether the request of the read-index round in flight has not been sent to the current
     // leader.
@@ -99,7 +95,7 @@ public final class RaftLoop implements EventLoop {
             StallDetector stallDetector,
             Callbacks callbacks) {
         this.mailbox = inbox.mailbox;
-        this.memory = inbox.memory;
+        this.throttle = inbox.throttle;
         this.nanoTime = inbox.nanoTime;
         this.raft = raft;
         this.replica = replica;
@@ -182,9 +178,7 @@ public final class RaftLoop implements EventLoop {
             }
             advanceRaft();
             peers.flush();
-            // The write queue now accounts for the entries that Raft has accepted.
-            memory.logBuffer().release(steppedBytes);
-            steppedBytes = 0;
+            throttle.onIterationEnd(writes.queuedBytes() + proposals.forwardedBytes());
             if (!stopping) {
                 return true;
             }
@@ -224,9 +218,8 @@ public final class RaftLoop implements EventLoop {
             case RaftEvent.Propose(PendingProposal proposal) -> proposals.addLocal(proposal);
             case RaftEvent.Read(ReadIndexQueue.Waiter waiter) -> reads.add(waiter);
             case RaftEvent.Step step -> {
-                steppedBytes += step.heapBytes();
                 step.messages().forEach(this::stepPeerMessage);
-                memory.controlMessages().release(step.controlBytes());
+                throttle.onStepped(step);
             }
             case RaftEvent.SnapshotReceived(ReceivedSnapshot snapshot) ->
                     onSnapshotReceived(snapshot);

@@ -1,6 +1,5 @@
 package io.quorate.engine.node.storage;
 
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.raft.protocol.Entry;
 
 import java.util.ArrayList;
@@ -41,7 +40,7 @@ final class EntryCache {
             }
             slots[slot(endIndex)] = entry;
             endIndex++;
-            cachedBytes += RaftMemory.heapBytes(entry);
+            cachedBytes += entry.heapBytes();
         }
         while (cachedBytes > maxCachedBytes) {
             remove(firstIndex++);
@@ -87,7 +86,7 @@ final class EntryCache {
     }
 
     private void remove(long index) {
-        cachedBytes -= RaftMemory.heapBytes(get(index));
+        cachedBytes -= get(index).heapBytes();
         slots[slot(index)] = null;
     }
 

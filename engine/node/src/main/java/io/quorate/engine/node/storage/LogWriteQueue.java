@@ -1,7 +1,5 @@
 package io.quorate.engine.node.storage;
 
-import io.quorate.api.common.memory.MemoryPool;
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.HardState;
 import io.quorate.engine.raft.protocol.Message;
@@ -42,7 +40,6 @@ public final class LogWriteQueue {
     private static final int WRITE_OVERHEAD_BYTES = 256;
 
     private final RaftLogStorage storage;
-    private final MemoryPool logBuffer;
     private final DiskSpaceMonitor diskMonitor;
     private final Runnable onCompletion;
     // Writes submitted to the log, oldest first, and writes not yet submitted.
@@ -50,6 +47,7 @@ public final class LogWriteQueue {
     private final Deque<Write> waitingWrites = new ArrayDeque<>();
     private int writesWithEntries;
     private int backlog;
+    private long queuedBytes;
     // Set from a failed write until all failed and waiting writes are durable.
     private boolean diskFull;
     // No write is submitted while this is positive.
@@ -58,16 +56,11 @@ public final class LogWriteQueue {
     /**
      * Creates an empty queue.
      *
-     * @param logBuffer charged for each write until it is durable
      * @param onCompletion called on any thread when a write completes, so that {@link
      *     #pollCompleted} should be called
      */
     public LogWriteQueue(
-            RaftLogStorage storage,
-            MemoryPool logBuffer,
-            DiskSpaceMonitor diskMonitor,
-            Runnable onCompletion) {
-        this.logBuffer = logBuffer;
+            RaftLogStorage storage, DiskSpaceMonitor diskMonitor, Runnable onCompletion) {
         this.storage = storage;
         this.diskMonitor = diskMonitor;
         this.onCompletion = onCompletion;
@@ -109,7 +102,7 @@ public final class LogWriteQueue {
     }
 
     private void add(Write write) {
-        logBuffer.forceAcquire(write.heapBytes());
+        queuedBytes += write.heapBytes();
         backlog += 1 + write.responses.size();
         waitingWrites.add(write);
         submitWaiting();
@@ -168,7 +161,7 @@ public final class LogWriteQueue {
         }
         oldestWrite.durableFuture.join();
         inFlightWrites.remove();
-        logBuffer.release(oldestWrite.heapBytes());
+        queuedBytes -= oldestWrite.heapBytes();
         backlog -= 1 + oldestWrite.responses.size();
         writesWithEntries -= oldestWrite.entries.isEmpty() ? 0 : 1;
         submitWaiting();
@@ -208,6 +201,11 @@ public final class LogWriteQueue {
         return backlog;
     }
 
+    /** Returns the approximate heap size of the queued writes, in bytes. */
+    public long queuedBytes() {
+        return queuedBytes;
+    }
+
     /** Returns whether any queued write contains entries. */
     public boolean hasPendingEntries() {
         return writesWithEntries > 0;
@@ -237,7 +235,7 @@ public final class LogWriteQueue {
         }
 
         private long heapBytes() {
-            return WRITE_OVERHEAD_BYTES + RaftMemory.heapBytes(entries);
+            return WRITE_OVERHEAD_BYTES + Entry.heapBytes(entries);
         }
     }
 }

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.runtime.EventLoop;
 import io.quorate.engine.node.runtime.Workers;
 import io.quorate.engine.raft.protocol.Entry;
@@ -19,14 +18,13 @@ import java.util.Deque;
 import java.util.List;
 
 class ProposalPacerTest {
-    private final MemoryPool logBuffer = new MemoryPool("log", 64 << 20);
     private final Timers timers = new Timers();
     private long now;
     private int wakeups;
-    private final ProposalPacer pacer = pacer(logBuffer);
+    private final ProposalPacer pacer = pacer(64 << 20);
 
-    private ProposalPacer pacer(MemoryPool pool) {
-        return new ProposalPacer(pool, () -> now, timers, () -> wakeups++);
+    private ProposalPacer pacer(long logBufferBytes) {
+        return new ProposalPacer(logBufferBytes, () -> now, timers, () -> wakeups++);
     }
 
     private static Message proposal(int bytes) {
@@ -65,7 +63,7 @@ class ProposalPacerTest {
 
     @Test
     void heldProposalsCannotFillSmallLogBuffer() {
-        ProposalPacer smallPacer = pacer(new MemoryPool("log", 80_000));
+        ProposalPacer smallPacer = pacer(80_000);
         smallPacer.startRound(5);
         smallPacer.addForwarded(proposal(10_000));
         assertTrue(smallPacer.isDue(5, 6));
@@ -92,9 +90,9 @@ class ProposalPacerTest {
     void forwardedProposalsAreChargedUntilTheirRoundStarts() {
         List<Message> proposals = List.of(proposal(1_000), proposal(2_000));
         proposals.forEach(pacer::addForwarded);
-        assertTrue(logBuffer.usedBytes() >= 3_000);
+        assertTrue(pacer.forwardedBytes() >= 3_000);
         assertEquals(proposals, pacer.startRound(5));
-        assertEquals(0, logBuffer.usedBytes());
+        assertEquals(0, pacer.forwardedBytes());
         assertFalse(pacer.hasForwarded());
     }
 

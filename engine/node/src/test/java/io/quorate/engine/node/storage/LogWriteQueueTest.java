@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.engine.node.SimulatedLog;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -35,7 +34,6 @@ class LogWriteQueueTest {
                             ConfState.EMPTY,
                             new OutgoingSnapshots(() -> null, SnapshotFormat.NATIVE),
                             () -> 0),
-                    MemoryPool.unlimited("raft"),
                     new DiskSpaceMonitor(1, List::of),
                     () -> {});
 

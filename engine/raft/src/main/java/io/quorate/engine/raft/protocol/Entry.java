@@ -11,6 +11,9 @@ import java.util.List;
  * @param data the payload, which must not be modified; empty for the first entry of a new leader
  */
 public record Entry(long term, long index, EntryType type, byte[] data) {
+    /** The heap size of an entry without its data. */
+    private static final int HEAP_OVERHEAD_BYTES = 96;
+
     /**
      * Returns the size of this entry in etcd's encoding, which is at least 1. Message and apply
      * limits use this size, so that empty entries count too.
@@ -23,6 +26,16 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
         long sum = 0;
         for (int i = 0; i < entries.size(); i++) sum += entries.get(i).encodedBytes();
         return sum;
+    }
+
+    /** Returns the approximate heap size in bytes. */
+    public long heapBytes() {
+        return HEAP_OVERHEAD_BYTES + (long) data.length;
+    }
+
+    /** Returns the approximate heap size of entries in bytes. */
+    public static long heapBytes(List<Entry> entries) {
+        return dataBytes(entries) + (long) HEAP_OVERHEAD_BYTES * entries.size();
     }
 
     /** Returns the total payload size, by which the uncommitted proposals are limited. */
