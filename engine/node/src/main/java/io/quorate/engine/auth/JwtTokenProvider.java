@@ -5,9 +5,9 @@ import static java.lang.System.Logger.Level.WARNING;
 import com.nimbusds.jose.JWSObject;
 import com.nimbusds.jose.Payload;
 
-import io.quorate.api.common.FairYield;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.engine.state.command.Result;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.EtcdError;
@@ -47,6 +47,11 @@ final class JwtTokenProvider implements TokenProvider {
 
     private final AtomicLong cachedBytes = new AtomicLong();
     private final long maxBytes;
+
+    /** Verification can take milliseconds, and anyone can send a burst of invalid tokens. */
+    private final PlatformThreadPool verifiers =
+            new PlatformThreadPool("jwt", PlatformThreadPool.halfOfCpus());
+
     private final JwtKeys keys;
     private final Duration ttl;
     private final InstantSource wallClock;
@@ -138,9 +143,9 @@ final class JwtTokenProvider implements TokenProvider {
         if (!jws.getHeader().getAlgorithm().equals(keys.algorithm())) {
             throw new IllegalArgumentException("invalid signing method");
         }
-        // Verification can take milliseconds, and anyone can send a burst of invalid tokens.
-        FairYield.yieldAtLowPriority();
-        if (!keys.verify(jws)) throw new IllegalArgumentException("token signature is invalid");
+        if (!verifiers.call(() -> keys.verify(jws))) {
+            throw new IllegalArgumentException("token signature is invalid");
+        }
         Map<?, ?> claims = jws.getPayload().toJSONObject();
         if (claims == null) {
             throw new IllegalArgumentException("token is malformed: not a JSON object");

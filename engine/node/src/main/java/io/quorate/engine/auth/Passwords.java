@@ -1,6 +1,7 @@
 package io.quorate.engine.auth;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.engine.state.model.EtcdError;
 
 import org.springframework.security.crypto.bcrypt.BCrypt;
@@ -10,11 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -44,7 +41,7 @@ public final class Passwords {
 
     private final int cost;
     private final SecureRandom random = new SecureRandom();
-    private final ExecutorService executor;
+    private final PlatformThreadPool threads;
     private final Semaphore idleThreads;
     private final Semaphore admittedCallers;
 
@@ -55,10 +52,7 @@ public final class Passwords {
      *     select the default of 10
      */
     public Passwords(int cost) {
-        this(
-                cost,
-                Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-                MAX_WAITING_CALLERS);
+        this(cost, PlatformThreadPool.halfOfCpus(), MAX_WAITING_CALLERS);
     }
 
     Passwords(int cost, int threadCount, int maxWaitingCallers) {
@@ -78,23 +72,9 @@ public final class Passwords {
                             cost));
         }
         this.cost = costIsValid ? cost : DEFAULT_COST;
-        this.executor = newExecutor(threadCount);
+        this.threads = new PlatformThreadPool("passwords", threadCount);
         this.idleThreads = new Semaphore(threadCount, true);
         this.admittedCallers = new Semaphore(threadCount + maxWaitingCallers);
-    }
-
-    /** Creates a pool whose threads exit when idle, so that it needs no shutdown. */
-    private static ExecutorService newExecutor(int threadCount) {
-        var executor =
-                new ThreadPoolExecutor(
-                        threadCount,
-                        threadCount,
-                        1,
-                        TimeUnit.SECONDS,
-                        new LinkedBlockingQueue<>(),
-                        Thread.ofPlatform().daemon().name("passwords-", 0).factory());
-        executor.allowCoreThreadTimeOut(true);
-        return executor;
     }
 
     /**
@@ -134,7 +114,7 @@ public final class Passwords {
                 throw EtcdError.OVERLOADED.exception();
             }
             try {
-                return CompletableFuture.supplyAsync(work, executor).join();
+                return threads.call(work::get);
             } finally {
                 idleThreads.release();
             }

@@ -1,6 +1,5 @@
 package io.quorate.engine.state;
 
-import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.compat.ClusterProtocol;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.MetaStore;
@@ -34,12 +33,10 @@ final class StoreHasher {
 
     static int hash(ReadView view) {
         CRC32C crc = new CRC32C();
-        var fairYield = new FairYield();
         for (Keyspace keyspace : KEYSPACES_BY_NAME) {
             crc.update(keyspace.name().getBytes(StandardCharsets.UTF_8));
             try (Cursor cursor = view.cursor(keyspace, null, null, false)) {
                 while (cursor.next()) {
-                    fairYield.yieldIfDue();
                     if (isMemberLocal(keyspace, cursor.key())) continue;
                     crc.update(cursor.key());
                     crc.update(cursor.value());

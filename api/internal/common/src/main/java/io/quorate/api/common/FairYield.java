@@ -5,7 +5,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Lets other virtual threads run during a long computation. An instance belongs to one computation,
- * and is not thread-safe.
+ * and is not thread-safe. It is for work that also waits for a client or for memory; other work
+ * belongs on a {@link PlatformThreadPool}.
  *
  * <p>Virtual threads are not preempted, and {@link Thread#yield} is not enough: a carrier of the
  * JDK's scheduler takes tasks from the same queue until that queue is empty. A few threads that
@@ -20,7 +21,6 @@ public final class FairYield {
     private static final long SLEEP_NANOS = 20_000;
 
     private static final ReentrantLock SLEEP_LOCK = new ReentrantLock(true);
-    private static final ReentrantLock LOW_PRIORITY_LOCK = new ReentrantLock(true);
 
     private static final long TIME_SLICE_NANOS = 2_000_000;
 
@@ -72,22 +72,6 @@ public final class FairYield {
             LockSupport.parkNanos(SLEEP_NANOS);
         } finally {
             SLEEP_LOCK.unlock();
-        }
-    }
-
-    /**
-     * Yields before milliseconds of work that thousands of small requests can ask for at once. Such
-     * callers wait in their own queue, so together they delay another thread's yield by one turn.
-     */
-    public static void yieldAtLowPriority() {
-        if (!Thread.currentThread().isVirtual()) {
-            return;
-        }
-        LOW_PRIORITY_LOCK.lock();
-        try {
-            yieldCarrier();
-        } finally {
-            LOW_PRIORITY_LOCK.unlock();
         }
     }
 }

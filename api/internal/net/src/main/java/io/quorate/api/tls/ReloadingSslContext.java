@@ -1,5 +1,7 @@
 package io.quorate.api.tls;
 
+import io.quorate.api.common.PlatformThreadPool;
+
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
@@ -44,8 +46,9 @@ final class ReloadingSslContext extends SSLContext {
         private final String rejectionMessage;
         private final Duration handshakeTimeout;
         private final SSLContext defaultContext;
-        private final HandshakeExecutor handshakes =
-                new HandshakeExecutor(Runtime.getRuntime().availableProcessors());
+        // A reconnect storm would otherwise delay each step of every request by its whole backlog.
+        private final PlatformThreadPool handshakes =
+                new PlatformThreadPool("tls-handshake", Runtime.getRuntime().availableProcessors());
 
         Spi(
                 TlsContexts contexts,
@@ -77,7 +80,7 @@ final class ReloadingSslContext extends SSLContext {
                         contexts,
                         rejectionMessage,
                         handshakeTimeout,
-                        handshakes.newConnection());
+                        handshakes.newOperation());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

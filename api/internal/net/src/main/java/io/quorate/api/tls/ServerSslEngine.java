@@ -55,7 +55,7 @@ final class ServerSslEngine extends SSLEngine {
      *
      * @param rejectionMessage the log message for a failed handshake
      * @param handshakeTimeout the handshake timeout
-     * @param handshakeSteps runs a delegated task and waits for it; see {@link HandshakeExecutor}
+     * @param handshakeSteps runs a delegated task on a platform thread, and waits for it
      */
     ServerSslEngine(
             SSLEngine delegate,

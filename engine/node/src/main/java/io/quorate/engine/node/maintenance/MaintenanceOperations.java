@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.ByteSizes;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.metrics.MetricRegistry;
@@ -14,7 +15,6 @@ import io.quorate.spi.storage.StorageException;
 
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 
 /**
  * Hashes and defragments the state store, and records the durations. Each operation scans the whole
- * store on the calling thread. Thread-safe.
+ * store, and blocks its caller. Thread-safe.
  */
 public final class MaintenanceOperations {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
@@ -34,7 +34,8 @@ public final class MaintenanceOperations {
     /** A compaction may be stalled by a full disk, which defragmentation may resolve. */
     private static final long COMPACTION_WAIT_SECONDS = 60;
 
-    private final Semaphore hashPermits = new Semaphore(MAX_CONCURRENT_HASHES, true);
+    private final PlatformThreadPool hashThreads =
+            new PlatformThreadPool("hash", MAX_CONCURRENT_HASHES);
     private final AtomicInteger defragmentations = new AtomicInteger();
     private final StateReader state;
     private final Runnable defragmentStore;
@@ -95,15 +96,12 @@ public final class MaintenanceOperations {
     }
 
     private <T> T runHash(Histogram durationHistogram, Supplier<T> work) {
-        hashPermits.acquireUninterruptibly();
-        try {
+        return hashThreads.call(() -> {
             long start = nanoTime.getAsLong();
             T result = work.get();
             durationHistogram.observeNanos(nanoTime.getAsLong() - start);
             return result;
-        } finally {
-            hashPermits.release();
-        }
+        });
     }
 
     /**

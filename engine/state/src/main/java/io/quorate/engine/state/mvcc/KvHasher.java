@@ -1,6 +1,5 @@
 package io.quorate.engine.state.mvcc;
 
-import io.quorate.api.common.FairYield;
 import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
 import io.quorate.engine.state.index.KeyRange;
@@ -135,10 +134,8 @@ public final class KvHasher {
         crc.update(Keyspaces.KEY.name().getBytes(StandardCharsets.UTF_8));
         byte[] end = RevisionKey.of(revision + 1, 0, false);
         byte[] lastKey = {};
-        var fairYield = new FairYield();
         try (Cursor cursor = view.cursor(Keyspaces.KEY, null, end, false)) {
             while (cursor.next()) {
-                fairYield.yieldIfDue();
                 lastKey = cursor.key();
                 byte[] record = cursor.value();
                 boolean isAfterCompaction = RevisionKey.mainRevision(lastKey) > compactRevision;

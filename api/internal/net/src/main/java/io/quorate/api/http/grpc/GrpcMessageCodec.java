@@ -8,7 +8,7 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.quorate.api.common.FairYield;
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.http.http2.frame.Http2Frames;
 
 import java.io.ByteArrayInputStream;
@@ -26,6 +26,9 @@ public final class GrpcMessageCodec {
     public static final int PREFIX_BYTES = 5;
 
     private static final int SMALL_MESSAGE_BYTES = 32 << 10;
+
+    private static final PlatformThreadPool DECOMPRESSORS =
+            new PlatformThreadPool("grpc-decompress", PlatformThreadPool.halfOfCpus());
 
     private GrpcMessageCodec() {}
 
@@ -57,8 +60,8 @@ public final class GrpcMessageCodec {
 
     /**
      * Returns the size of a compressed message after decompression, without retaining the result.
-     * Yields before it measures a large one: a small request can expand a thousandfold, so a burst
-     * of them would occupy the carriers for seconds.
+     * Measures a large one on a platform thread: a small request can expand a thousandfold, so a
+     * burst of them would occupy the carriers for seconds.
      *
      * @throws StatusException as {@link #parse} does
      */
@@ -67,8 +70,7 @@ public final class GrpcMessageCodec {
         long length = countDecompressed(bytes, decompressor, SMALL_MESSAGE_BYTES);
         if (length > SMALL_MESSAGE_BYTES) {
             // Starts over, so that a waiting thread holds no inflater.
-            FairYield.yieldAtLowPriority();
-            length = countDecompressed(bytes, decompressor, maxBytes);
+            length = DECOMPRESSORS.call(() -> countDecompressed(bytes, decompressor, maxBytes));
         }
         if (length > maxBytes) throw tooLarge(maxBytes);
         return (int) length;

@@ -1,16 +1,12 @@
 package io.quorate.engine.service.v3.service;
 
+import io.quorate.api.common.PlatformThreadPool;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareTarget;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.RangeQuery;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -18,24 +14,14 @@ import java.util.function.Supplier;
  * Runs the reads whose cost is not bounded by the size of their result on platform threads.
  * Thread-safe.
  *
- * <p>Virtual threads are not preempted, so a few such reads would stop all other requests,
- * including lease renewals. They cannot yield instead: each holds an index root and a view of the
- * store, so only a few may run at a time. The others wait in FIFO order, charged to the memory for
- * requests. Idle threads exit, so the executor needs no shutdown.
+ * <p>They cannot yield on a virtual thread instead: each holds an index root and a view of the
+ * store, so only a few may run at a time. The others wait in FIFO order.
  */
 final class ScanExecutor {
-    private final ThreadPoolExecutor threads;
+    private final PlatformThreadPool threads;
 
     ScanExecutor(int threadCount) {
-        threads =
-                new ThreadPoolExecutor(
-                        threadCount,
-                        threadCount,
-                        1,
-                        TimeUnit.SECONDS,
-                        new LinkedBlockingQueue<>(),
-                        Thread.ofPlatform().daemon().name("kv-scan-", 0).factory());
-        threads.allowCoreThreadTimeOut(true);
+        threads = new PlatformThreadPool("kv-scan", threadCount);
     }
 
     /** Runs a range on the calling thread or, if it may be a long scan, waits for it. */
@@ -71,15 +57,9 @@ final class ScanExecutor {
 
     /** Runs a scan and waits for it, unless it is cancelled before its turn. */
     <T> T await(BooleanSupplier isCancelled, Supplier<T> read) {
-        Supplier<T> unlessCancelled =
-                () -> {
-                    if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
-                    return read.get();
-                };
-        try {
-            return CompletableFuture.supplyAsync(unlessCancelled, threads).join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
-        }
+        return threads.call(() -> {
+            if (isCancelled.getAsBoolean()) throw EtcdError.CANCELED.exception();
+            return read.get();
+        });
     }
 }

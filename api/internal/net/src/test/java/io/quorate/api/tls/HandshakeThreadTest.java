@@ -11,17 +11,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
-import java.util.stream.Stream;
 
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLParameters;
 
 @Timeout(60)
-final class HandshakeExecutorTest {
+final class HandshakeThreadTest {
     /** The engine selects the protocol in the step that also signs the handshake. */
     @Test
     void listenerDoesNotComputeHandshakesOnACarrier(@TempDir Path directory) throws Exception {
@@ -50,30 +46,5 @@ final class HandshakeExecutorTest {
         ByteBuffer hello = ByteBuffer.allocate(1 << 16);
         client.wrap(ByteBuffer.allocate(0), hello);
         return hello.flip();
-    }
-
-    @Test
-    void oldestConnectionGoesFirst() {
-        var handshakes = new HandshakeExecutor(1);
-        List<Executor> connections = Stream.generate(handshakes::newConnection).limit(4).toList();
-        var started = new CompletableFuture<Boolean>();
-        var release = new CompletableFuture<Boolean>();
-        Runnable blockingStep =
-                () -> {
-                    started.complete(true);
-                    release.join();
-                };
-        List<Integer> order = new CopyOnWriteArrayList<>();
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            threads.execute(() -> connections.getFirst().execute(blockingStep));
-            started.join();
-            for (int id : List.of(3, 1, 2)) {
-                int backlog = handshakes.backlog();
-                threads.execute(() -> connections.get(id).execute(() -> order.add(id)));
-                while (handshakes.backlog() == backlog) Thread.yield();
-            }
-            release.complete(true);
-        }
-        assertEquals(List.of(1, 2, 3), order);
     }
 }
