@@ -68,7 +68,8 @@ public final class EtcdServer implements AutoCloseable {
     public static EtcdServer start(ServerConfig config) {
         config.settings().validateAll();
         MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
-        StartException.runWrappingConfigErrors(() -> ResourceLimits.check(config, memory));
+        StartException.runWrappingConfigErrors(
+                () -> ResourceLimits.check(config, memory.heapBytes()));
         MemberLayout layout = MemberLayout.of(config);
         try (var _ = StartException.wrapConfigErrors(() -> MemberLock.await(layout))) {
             EtcdServer server = new Startup(config, memory).run();

@@ -146,17 +146,21 @@ final class Startup {
 
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
+        long auxiliaryBytes = memory.auxiliaryBytes();
         RequestPolicies policies =
-                wrapConfigErrors(
-                        () -> RequestPoliciesFactory.open(config, plugins, memory, metrics));
+                wrapConfigErrors(() ->
+                        RequestPoliciesFactory.open(config, plugins, auxiliaryBytes, metrics));
         policies.audit().ifPresent(resources::add);
-        var authentication = open(() -> AuthenticationPluginsFactory.open(config, plugins, memory));
+        var authentication =
+                open(() -> AuthenticationPluginsFactory.open(config, plugins, auxiliaryBytes));
         var admission = open(() -> AdmissionChainFactory.open(config, plugins, metrics));
-        var backup = open(() -> ContinuousBackupFactory.open(config, plugins, memory, metrics));
+        var backup =
+                open(() -> ContinuousBackupFactory.open(config, plugins, auxiliaryBytes, metrics));
         var tracer =
                 open(() ->
                         config.tracing()
-                                .flatMap(tracing -> TracerFactory.open(tracing, memory, metrics)));
+                                .flatMap(tracing ->
+                                        TracerFactory.open(tracing, auxiliaryBytes, metrics)));
         var extensionListeners = resources.add(new ExtensionListeners(config, plugins));
         runWrappingConfigErrors(extensionListeners::openPlugins);
         var peerHttp = resources.add(new PeerHttpServer(memory));
@@ -287,7 +291,7 @@ final class Startup {
 
     /** Converts the data of etcd, or of other storage plugins than the configured ones. */
     private void convertDataDirectory() {
-        Takeover.runIfNeeded(config, plugins, memory);
+        Takeover.runIfNeeded(config, plugins, memory.storageBytes());
         BackendChange.runIfNeeded(config, plugins);
         DecoratorCheck.warnAboutOldFiles(config);
     }
@@ -298,7 +302,7 @@ final class Startup {
                         config.storage(),
                         directory,
                         plugins,
-                        memory,
+                        memory.storageBytes(),
                         new StorageMetrics(metrics)::observe,
                         lifecycle::storageFailed);
         resources.defer(stores::closeAll);
@@ -361,7 +365,7 @@ final class Startup {
                 // memory.
                 log.capabilities().durable()
                         ? config.get(BACKUP_MAX_LOG_SIZE)
-                        : Stores.memoryBudgetBytes(memory, Part.LOG),
+                        : Stores.memoryBudgetBytes(memory.storageBytes(), Part.LOG),
                 memory,
                 state.capabilities().stateInHeap());
     }

@@ -283,7 +283,7 @@ final class ClusterBootstrapIT extends ClusterTestBase {
                         config.storage(),
                         DataDirectory.inspect(config),
                         plugins,
-                        MemoryBudget.ofMaxHeap(),
+                        MemoryBudget.ofMaxHeap().storageBytes(),
                         (timing, nanos) -> {},
                         failure -> {});
         stores.log().initialize(identity);

@@ -1,6 +1,5 @@
 package io.quorate.engine.backup.capture;
 
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.raft.LogSubscriber;
@@ -56,7 +55,7 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
             BackupStore store,
             Optional<BackupDecorator> decorator,
             BackupPolicy policy,
-            MemoryBudget memory,
+            long memoryBytes,
             MetricRegistry metrics) {
         var uploadedBytes =
                 metrics.counter(
@@ -67,7 +66,7 @@ public final class ContinuousBackup implements LogSubscriber, AutoCloseable {
         this.policy = policy;
         this.objectBytes =
                 Math.clamp(
-                        memory.auxiliaryBytes() / OBJECTS_PER_AUXILIARY_SHARE,
+                        memoryBytes / OBJECTS_PER_AUXILIARY_SHARE,
                         MIN_OBJECT_BYTES,
                         MAX_OBJECT_BYTES);
         this.status = new BackupStatus(times, wallClock, metrics);

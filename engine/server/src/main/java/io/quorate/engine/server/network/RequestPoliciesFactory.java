@@ -7,7 +7,6 @@ import static io.quorate.engine.node.settings.PolicySettings.AUDIT_PLUGIN;
 import static io.quorate.engine.node.settings.PolicySettings.AUDIT_SETTING;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginCalls;
@@ -43,10 +42,7 @@ public final class RequestPoliciesFactory {
      *     or fails to open
      */
     public static RequestPolicies open(
-            ServerConfig config,
-            PluginRegistry plugins,
-            MemoryBudget memory,
-            MetricRegistry metrics) {
+            ServerConfig config, PluginRegistry plugins, long memoryBytes, MetricRegistry metrics) {
         List<RequestLimit> limits = config.requestLimits();
         Map<String, AuditListener> listeners = new LinkedHashMap<>();
 
@@ -61,7 +57,7 @@ public final class RequestPoliciesFactory {
                                 new AuditTrail(
                                         config.get(AUDIT_LOG_CALLS).equals("all"),
                                         listeners,
-                                        memory.auxiliaryBytes(),
+                                        memoryBytes,
                                         metrics)),
                 limits.isEmpty()
                         ? Optional.empty()

@@ -2,7 +2,6 @@ package io.quorate.engine.server.network;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.tracing.TracerProvider;
@@ -24,13 +23,13 @@ public final class TracerFactory {
      * @throws ConfigException if the distribution does not include the module
      */
     public static Optional<Tracer> open(
-            TracingConfig config, MemoryBudget memory, MetricRegistry metrics) {
+            TracingConfig config, long memoryBytes, MetricRegistry metrics) {
         TracerProvider provider =
                 OptionalModules.load(
                         TracerProvider.class, "tracing", "--enable-distributed-tracing");
         Tracer tracer;
         try {
-            tracer = provider.open(config, memory.auxiliaryBytes(), metrics);
+            tracer = provider.open(config, memoryBytes, metrics);
         } catch (IllegalArgumentException e) {
             LOG.log(
                     Level.WARNING,

@@ -23,6 +23,9 @@ import java.util.concurrent.Executors;
  * the stores before closing this.
  */
 final class OfflineStores implements AutoCloseable {
+    /** The memory for the storage plugins, as in a member with this heap. */
+    static final long STORAGE_BYTES = MemoryBudget.ofMaxHeap().storageBytes();
+
     private final ServerConfig.Storage storage;
     private final PluginRegistry plugins;
     private final ExecutorService backgroundExecutor =
@@ -98,7 +101,7 @@ final class OfflineStores implements AutoCloseable {
         return new Stores.Env(
                 directory,
                 Stores.settings(storage, plugin, part),
-                Stores.memoryBudgetBytes(MemoryBudget.ofMaxHeap(), part),
+                Stores.memoryBudgetBytes(STORAGE_BYTES, part),
                 backgroundExecutor,
                 (timing, nanos) -> {},
                 failure -> {});

@@ -4,7 +4,6 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.raft.protocol.EntryType;
@@ -155,7 +154,7 @@ final class RestoredMemberWriter {
                                 request.storage(),
                                 directory,
                                 plugins,
-                                MemoryBudget.ofMaxHeap(),
+                                OfflineStores.STORAGE_BYTES,
                                 (timing, nanos) -> {},
                                 failure -> {});
                 StateStore state = stores.state();

@@ -9,7 +9,6 @@ import static io.quorate.engine.node.settings.PluginSettings.TRANSPORT;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.authentication.AuthenticationProvider;
@@ -34,7 +33,7 @@ public final class AuthenticationPluginsFactory {
      *     etcd members
      */
     public static Optional<AuthenticationPlugins> open(
-            ServerConfig config, PluginRegistry registry, MemoryBudget memory) {
+            ServerConfig config, PluginRegistry registry, long memoryBytes) {
         if (config.get(AUTHENTICATION_PLUGIN).isEmpty()) return Optional.empty();
 
         String transport = config.get(TRANSPORT);
@@ -50,10 +49,10 @@ public final class AuthenticationPluginsFactory {
                 open(registry.authentication(name), values, authenticators);
             }
         } catch (RuntimeException e) {
-            newChain(authenticators, config, memory).close();
+            newChain(authenticators, config, memoryBytes).close();
             throw e;
         }
-        return Optional.of(newChain(authenticators, config, memory));
+        return Optional.of(newChain(authenticators, config, memoryBytes));
     }
 
     /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
@@ -78,12 +77,12 @@ public final class AuthenticationPluginsFactory {
     private static AuthenticationPlugins newChain(
             SequencedMap<String, Authenticator> authenticators,
             ServerConfig config,
-            MemoryBudget memory) {
+            long memoryBytes) {
         return new AuthenticationPlugins(
                 authenticators,
                 config.get(AUTHENTICATION_TIMEOUT),
                 config.get(AUTHENTICATION_SESSION_TTL),
-                memory.auxiliaryBytes() / 2,
+                memoryBytes / 2,
                 InstantSource.system(),
                 System::nanoTime);
     }

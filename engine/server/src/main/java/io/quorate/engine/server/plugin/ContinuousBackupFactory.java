@@ -9,7 +9,6 @@ import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.backup.capture.BackupPolicy;
 import io.quorate.engine.backup.capture.ContinuousBackup;
@@ -35,10 +34,7 @@ public final class ContinuousBackupFactory {
      *     a plugin is missing, or the member's storage decorator does not support backups
      */
     public static Optional<ContinuousBackup> open(
-            ServerConfig config,
-            PluginRegistry plugins,
-            MemoryBudget memory,
-            MetricRegistry metrics) {
+            ServerConfig config, PluginRegistry plugins, long memoryBytes, MetricRegistry metrics) {
         String url = config.get(BACKUP_URL);
         if (url.isEmpty()) return Optional.empty();
         var policy =
@@ -77,6 +73,6 @@ public final class ContinuousBackupFactory {
                         policy.snapshotInterval().toSeconds() + "s",
                         "retention",
                         policy.retention().toSeconds() + "s"));
-        return Optional.of(new ContinuousBackup(store, decorator, policy, memory, metrics));
+        return Optional.of(new ContinuousBackup(store, decorator, policy, memoryBytes, metrics));
     }
 }

@@ -9,7 +9,6 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.server.FileDescriptors;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.state.model.Member;
@@ -40,7 +39,7 @@ public final class ResourceLimits {
      *
      * @throws ConfigException if the memory limit or the file descriptor limit is too low to run
      */
-    public static void check(ServerConfig config, MemoryBudget memory) {
+    public static void check(ServerConfig config, long heapBytes) {
         int maxRequestBytes = config.get(MAX_REQUEST_BYTES);
         if (maxRequestBytes > RECOMMENDED_MAX_REQUEST_BYTES) {
             LOG.log(
@@ -52,7 +51,7 @@ public final class ResourceLimits {
                             "recommended-request-bytes",
                             RECOMMENDED_MAX_REQUEST_BYTES));
         }
-        checkMemory(config.launch().memoryLimitBytes(), memory.heapBytes(), maxRequestBytes);
+        checkMemory(config.launch().memoryLimitBytes(), heapBytes, maxRequestBytes);
         checkFileDescriptors(FileDescriptors.limit());
         checkAttributes(config.get(NAME), MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
     }

@@ -2,7 +2,6 @@ package io.quorate.engine.server.storage;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
@@ -61,7 +60,7 @@ public final class Stores implements AutoCloseable {
      * can therefore leave a state store without a log, or a used log without a state store, and
      * both cases are rejected.
      *
-     * @param memory the budget whose storage share the plugins get
+     * @param storageBytes the memory of the two plugins together
      * @param timingObserver receives latencies measured by the backends
      * @param failureHandler receives background failures of the backends
      * @throws ConfigException if a plugin is not installed, rejects a setting or fails unexpectedly
@@ -71,7 +70,7 @@ public final class Stores implements AutoCloseable {
             ServerConfig.Storage config,
             DataDirectory directory,
             PluginRegistry plugins,
-            MemoryBudget memory,
+            long storageBytes,
             ObjLongConsumer<StorageEnv.Timing> timingObserver,
             Consumer<StorageException> failureHandler) {
         StoragePlugin logPlugin = selectedPlugin(config, plugins, Part.LOG);
@@ -92,7 +91,7 @@ public final class Stores implements AutoCloseable {
                 new Env(
                         directory.logDir(),
                         settings(config, logPlugin, Part.LOG),
-                        memoryBudgetBytes(memory, Part.LOG),
+                        memoryBudgetBytes(storageBytes, Part.LOG),
                         background,
                         timingObserver,
                         failureHandler);
@@ -100,7 +99,7 @@ public final class Stores implements AutoCloseable {
                 new Env(
                         directory.stateDir(),
                         settings(config, statePlugin, Part.STATE),
-                        memoryBudgetBytes(memory, Part.STATE),
+                        memoryBudgetBytes(storageBytes, Part.STATE),
                         background,
                         timingObserver,
                         failureHandler);
@@ -236,8 +235,8 @@ public final class Stores implements AutoCloseable {
     }
 
     /** Divides the storage share: a quarter is for the log, and the rest for the state store. */
-    public static long memoryBudgetBytes(MemoryBudget memory, Part part) {
-        return memory.storageBytes() / 4 * (part == Part.LOG ? 1 : 3);
+    public static long memoryBudgetBytes(long storageBytes, Part part) {
+        return storageBytes / 4 * (part == Part.LOG ? 1 : 3);
     }
 
     /** Returns the backend's settings for one part. */

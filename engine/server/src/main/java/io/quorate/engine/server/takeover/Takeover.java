@@ -9,7 +9,6 @@ import static java.lang.System.Logger.Level.WARNING;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
-import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltStateStore;
 import io.quorate.engine.formats.bbolt.SnapshotImporter;
@@ -49,14 +48,14 @@ public final class Takeover {
 
     private final ServerConfig config;
     private final PluginRegistry plugins;
-    private final MemoryBudget memory;
+    private final long storageBytes;
     private final MemberLayout layout;
     private final Path database;
 
-    private Takeover(ServerConfig config, PluginRegistry plugins, MemoryBudget memory) {
+    private Takeover(ServerConfig config, PluginRegistry plugins, long storageBytes) {
         this.config = config;
         this.plugins = plugins;
-        this.memory = memory;
+        this.storageBytes = storageBytes;
         this.layout = MemberLayout.of(config);
         this.database = layout.snapDir().resolve("db");
     }
@@ -69,12 +68,11 @@ public final class Takeover {
      * @throws StorageException if etcd is running, its data is corrupt, or disk space or memory is
      *     insufficient
      */
-    public static void runIfNeeded(
-            ServerConfig config, PluginRegistry plugins, MemoryBudget memory) {
+    public static void runIfNeeded(ServerConfig config, PluginRegistry plugins, long storageBytes) {
         if (!MemberLayout.of(config).isEtcdFormat()) return;
         String failure = "cannot take over the etcd data directory " + config.dataDir();
         try {
-            new Takeover(config, plugins, memory).run();
+            new Takeover(config, plugins, storageBytes).run();
         } catch (IOException e) {
             throw StorageException.of(failure, e);
         } catch (UncheckedIOException e) {
@@ -150,7 +148,7 @@ public final class Takeover {
                             config.storage(),
                             target,
                             plugins,
-                            memory,
+                            storageBytes,
                             (timing, nanos) -> {},
                             failure -> {});
             try {
