@@ -144,7 +144,7 @@ public final class Compactor {
         interrupted = scheduledRevision > finishedRevision;
         if (interrupted || KeyIndex.firstWithGarbage(index.root(), finishedRevision) != null) {
             start();
-}
+        }
     }
 
     /** Returns the revision of the last finished compaction, or -1 if there is none. */
@@ -269,7 +269,7 @@ public final class Compactor {
                         (key, record) -> {
                             if (RevisionKey.isTombstone(key)) {
                                 deleteTombstone(key, record, view, batch);
-}
+                            }
                         });
             }
             case MEASURE -> scan(view, targetRevision + 1, budget, this::measure);
