@@ -246,6 +246,8 @@ public final class StateWriter extends StateReader implements AutoCloseable {
      *     puts the checkpoint into effect
      */
     public boolean advanceIndexCheckpoint(Executor executor) {
+        // A checkpoint must not lack versions whose records a crash could leave in the store.
+        if (state.components.compactor().isIndexAhead()) return false;
         WriteTxn writer = state.components.writer();
         return state.components
                 .checkpointer()

@@ -7,8 +7,8 @@ package io.quorate.engine.state.checkpoint;
  * @param minIndexBytes the heap size in bytes below which an index has no checkpoint
  */
 public record CheckpointOptions(CheckpointStore store, long minChanges, long minIndexBytes) {
-    /** Creates the default options. Both limits correspond to about a second of loading. */
+    /** Creates the default options. Both limits correspond to less than a second of loading. */
     public CheckpointOptions(CheckpointStore store) {
-        this(store, 200_000, 4 << 20);
+        this(store, 128_000, 4 << 20);
     }
 }

@@ -2,9 +2,7 @@ package io.quorate.engine.state.mvcc;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.engine.state.index.IndexEntry;
 import io.quorate.engine.state.index.KeyIndex;
-import io.quorate.engine.state.schema.KeyValueCodec;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.engine.state.schema.MetaStore;
 import io.quorate.engine.state.schema.RevisionKey;
@@ -47,12 +45,16 @@ public final class Compactor {
     /** A step ends after it has read this many bytes of records, regardless of their number. */
     private static final int MAX_STEP_BYTES = 1 << 20;
 
+    /** Taking a version from the index costs a fraction of deleting its record. */
+    private static final int COLLECTED_PER_DELETED = 4;
+
     private static final String SCHEDULED_REVISION_KEY = "scheduledCompactRev";
     private static final String FINISHED_REVISION_KEY = "finishedCompactRev";
 
     private final KeyIndex index;
     private final MetaStore meta;
     private final TombstoneLog tombstoneLog;
+    private final GarbageQueue garbage;
     private final CompactionHashes hashes = new CompactionHashes();
     private final TreeMap<Long, CompletableFuture<Void>> waiters = new TreeMap<>();
 
@@ -65,12 +67,6 @@ public final class Compactor {
 
     /** The position of a phase that scans records. */
     private byte[] nextKey = {};
-
-    /** The newest version, at the target revision, of the key whose garbage is being deleted. */
-    private @Nullable IndexEntry current;
-
-    /** The next version of that key to delete. */
-    private @Nullable IndexEntry nextGarbage;
 
     /**
      * Whether a restart has interrupted a compaction. Its target is not stored, so tombstones that
@@ -109,7 +105,7 @@ public final class Compactor {
         IDLE,
         /** Reads all records up to the target revision, if the compaction is hashed. */
         HASH,
-        /** Deletes the versions that the index reports as garbage, key by key. */
+        /** Deletes the versions that the index reports as garbage. */
         INDEX,
         /** Deletes the tombstones that the previous compaction kept. */
         SWEEP,
@@ -127,6 +123,7 @@ public final class Compactor {
         this.index = index;
         this.meta = meta;
         this.tombstoneLog = tombstoneLog;
+        this.garbage = new GarbageQueue(index);
         scheduledRevision = lastCompactRevision(meta);
         finishedRevision = finishedRevision(meta);
         committedRevision = finishedRevision;
@@ -211,6 +208,11 @@ public final class Compactor {
         return retainedTombstoneBytes;
     }
 
+    /** Returns whether versions have left the index whose deletions are not in a batch yet. */
+    public boolean isIndexAhead() {
+        return !garbage.isEmpty();
+    }
+
     public boolean isRunning() {
         return phase != Phase.IDLE;
     }
@@ -268,7 +270,7 @@ public final class Compactor {
                         budget,
                         (key, record) -> {
                             if (RevisionKey.isTombstone(key)) {
-                                deleteTombstone(key, record, view, batch);
+                                delete(key, record, view, batch);
                             }
                         });
             }
@@ -309,46 +311,21 @@ public final class Compactor {
         }
     }
 
-    /**
-     * Deletes the garbage of one key after another, and returns false if some remains. A tombstone
-     * goes last, so that no crash can reveal a version that it hides.
-     */
+    /** Takes garbage from the index until the queue is full, deletes it, and repeats. */
     private boolean deleteGarbage(ReadView view, StepBudget budget, WriteBatch batch) {
-        while (!budget.isSpent()) {
-            if (current == null) {
-                IndexEntry newest = KeyIndex.firstWithGarbage(index.root(), targetRevision);
-                if (newest == null) return true;
-                current = requireNonNull(newest.newestAt(targetRevision));
-                nextGarbage = current.older();
-            }
-            budget.charge(current.key.length);
-            if (nextGarbage != null) {
-                delete(nextGarbage, view, batch);
-                nextGarbage = nextGarbage.older();
-                if (nextGarbage != null || current.tombstone()) continue;
-            } else if (current.mainRevision < targetRevision) {
-                delete(current, view, batch);
-            }
-            int firstKeptSubRevision = current.subRevision() + (current.tombstone() ? 1 : 0);
-            index.removeBefore(current.key, current.mainRevision, firstKeptSubRevision);
-            current = null;
+        if (!garbage.fill(targetRevision, budget.times(COLLECTED_PER_DELETED))) return false;
+        while (!garbage.isEmpty()) {
+            if (budget.isSpent()) return false;
+            GarbageQueue.Item item = garbage.remove();
+            budget.charge(item.heapBytes());
+            delete(item.revisionKey(), item.tombstone(), view, batch);
         }
-        return false;
+        return KeyIndex.firstWithGarbage(index.root(), targetRevision) == null;
     }
 
-    private void delete(IndexEntry version, ReadView view, WriteBatch batch) {
-        byte[] revisionKey = RevisionKey.of(version);
-        if (version.tombstone()) {
-            deleteTombstone(revisionKey, KeyValueCodec.encodeTombstone(version.key), view, batch);
-        } else {
-            batch.delete(Keyspaces.KEY, revisionKey);
-            deletedRecords++;
-        }
-    }
-
-    private void deleteTombstone(
-            byte[] revisionKey, byte[] record, ReadView view, WriteBatch batch) {
-        tombstoneLog.add(revisionKey, record, view, batch);
+    private void delete(
+            byte[] revisionKey, byte @Nullable [] tombstone, ReadView view, WriteBatch batch) {
+        if (tombstone != null) tombstoneLog.add(revisionKey, tombstone, view, batch);
         batch.delete(Keyspaces.KEY, revisionKey);
         deletedRecords++;
     }

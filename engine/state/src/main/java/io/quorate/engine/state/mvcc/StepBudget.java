@@ -10,6 +10,11 @@ final class StepBudget {
         this.bytes = bytes;
     }
 
+    /** Returns a separate budget for a multiple of the remaining records. */
+    StepBudget times(int factor) {
+        return new StepBudget(factor * records, bytes);
+    }
+
     boolean isSpent() {
         return records <= 0 || bytes <= 0;
     }

@@ -1,0 +1,99 @@
+package io.quorate.engine.state.mvcc;
+
+import static java.util.Objects.requireNonNull;
+
+import io.quorate.engine.state.index.IndexEntry;
+import io.quorate.engine.state.index.KeyIndex;
+import io.quorate.engine.state.schema.KeyValueCodec;
+import io.quorate.engine.state.schema.RevisionKey;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+
+/**
+ * Takes garbage from the key index in key order, and hands it out in revision order, which is the
+ * storage order. The queue is filled and emptied in turns. A tombstone never precedes a version
+ * that it hides, so no crash between two deletions can reveal one. Confined to the apply thread.
+ */
+final class GarbageQueue {
+    private static final int CAPACITY_BYTES = 2 << 20;
+
+    private final KeyIndex index;
+    private final PriorityQueue<Item> items =
+            new PriorityQueue<>(Comparator.comparing(Item::revisionKey, Arrays::compareUnsigned));
+
+    /** The bytes that were added since the queue was last empty. */
+    private long filledBytes;
+
+    /** The newest version, at the compact revision, of the key whose garbage is being taken. */
+    private @Nullable IndexEntry current;
+
+    /** The next older version of that key, or null if only its tombstone is left. */
+    private @Nullable IndexEntry next;
+
+    /**
+     * A record to delete.
+     *
+     * @param tombstone the record, if it is a tombstone
+     */
+    record Item(byte[] revisionKey, byte @Nullable [] tombstone) {
+        private static final int OVERHEAD_BYTES = 72;
+
+        int heapBytes() {
+            return OVERHEAD_BYTES + (tombstone == null ? 0 : tombstone.length);
+        }
+    }
+
+    GarbageQueue(KeyIndex index) {
+        this.index = index;
+    }
+
+    /**
+     * Takes garbage from the index. A tombstone at the compact revision leaves the index without
+     * being queued.
+     *
+     * @return whether the queue is full or has all remaining garbage, and should now be emptied
+     */
+    boolean fill(long compactRevision, StepBudget budget) {
+        if (items.isEmpty()) filledBytes = 0;
+        while (filledBytes < CAPACITY_BYTES) {
+            if (current == null) {
+                IndexEntry newest = KeyIndex.firstWithGarbage(index.root(), compactRevision);
+                if (newest == null) break;
+                current = requireNonNull(newest.newestAt(compactRevision));
+                next = current.older();
+            }
+            if (budget.isSpent()) return false;
+            budget.charge(current.key.length);
+            if (next != null) {
+                add(next);
+                next = next.older();
+                if (next != null) continue;
+            }
+            if (current.tombstone() && current.mainRevision < compactRevision) add(current);
+            int firstKeptSubRevision = current.subRevision() + (current.tombstone() ? 1 : 0);
+            index.removeBefore(current.key, current.mainRevision, firstKeptSubRevision);
+            current = null;
+        }
+        return true;
+    }
+
+    private void add(IndexEntry version) {
+        byte[] tombstone = version.tombstone() ? KeyValueCodec.encodeTombstone(version.key) : null;
+        var item = new Item(RevisionKey.of(version), tombstone);
+        items.add(item);
+        filledBytes += item.heapBytes();
+    }
+
+    boolean isEmpty() {
+        return items.isEmpty();
+    }
+
+    /** Removes the item with the lowest revision, which must exist. */
+    Item remove() {
+        return items.remove();
+    }
+}
