@@ -523,19 +523,17 @@ public final class GrpcServerConnection {
             throw new Http2ConnectionException(Http2ErrorCode.FRAME_SIZE_ERROR, "malformed PING");
         }
         long opaqueData = Http2Frames.getLong(payload, offset);
-        controlFrameGuard.recordEvent();
         if ((flags & Http2Frames.FLAG_ACK) != 0) {
+            controlFrameGuard.recordEvent();
             if (opaqueData == DRAIN_PING_PAYLOAD) {
                 server.executor().execute(this::sendFinalGoAway);
             }
             return;
         }
-        if (!streamOpener.hasSeenPlainHttp()) {
-            if (writer.getAndClearStreamFramesSent()) {
-                keepAliveEnforcer.resetStrikes();
-            }
-            keepAliveEnforcer.onPing(!activeStreams.isEmpty());
-        }
+        // While grpc-go receives data, it sends one PING per round trip to estimate the bandwidth.
+        if (writer.getAndClearStreamFramesSent()) keepAliveEnforcer.resetStrikes();
+        else controlFrameGuard.recordEvent();
+        if (!streamOpener.hasSeenPlainHttp()) keepAliveEnforcer.onPing(!activeStreams.isEmpty());
         writer.queueControlFrame(Http2Frames.ping(true, opaqueData));
     }
 

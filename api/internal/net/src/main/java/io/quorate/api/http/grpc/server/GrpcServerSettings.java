@@ -34,7 +34,8 @@ import java.util.Objects;
  * @param maxResets the maximum number of calls per {@code floodInterval} that a client may reset
  *     before they have a response. Later resets are not limited
  * @param maxControlFrames the maximum number of frames without application data per {@code
- *     floodInterval}: SETTINGS, PING, PRIORITY, empty DATA, and frames on closed streams
+ *     floodInterval}: SETTINGS, PRIORITY, empty DATA, frames on closed streams, and a PING that
+ *     follows no response frame
  * @param floodInterval the interval to which the two flood limits apply
  * @param memory limits the memory of all connections together
  */

@@ -555,6 +555,19 @@ final class GrpcServerConnectionTest {
         assertEquals("too_many_pings", goAway.debugData());
     }
 
+    /** grpc-go estimates the bandwidth with one PING per round trip while it receives data. */
+    @Test
+    void pingsThatFollowResponsesAreNotAFlood() {
+        RawHttp2Client client = connect();
+        for (int i = 0; i < 11_000; i++) {
+            client.headers(2 * i + 1, TestService.ECHO)
+                    .data(2 * i + 1, RawHttp2Client.lengthPrefixed(new byte[0]), true)
+                    .send();
+            assertTrue(client.bytes(Http2Frames.ping(false, i)).send(), "PING " + i);
+            client.takeFrames();
+        }
+    }
+
     @Test
     @Tag("GS-06")
     void pingsAtPermittedRateAreAccepted() {
