@@ -18,7 +18,6 @@ import io.quorate.engine.node.apply.CompactionScheduler;
 import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.node.apply.EntryApplier;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.config.RaftMemory;
 import io.quorate.engine.node.lease.LeaderConfirmation;
 import io.quorate.engine.node.lease.LeaseForwarder;
 import io.quorate.engine.node.lease.LeaseManager;
@@ -71,7 +70,6 @@ import io.quorate.engine.node.raft.ReadIndexQueue;
 import io.quorate.engine.node.raft.ReplicaState;
 import io.quorate.engine.node.raft.StallDetector;
 import io.quorate.engine.node.runtime.NodeRuntime;
-import io.quorate.engine.node.runtime.PendingRequestLimit;
 import io.quorate.engine.node.settings.FeatureGate;
 import io.quorate.engine.node.snapshot.OutgoingSnapshots;
 import io.quorate.engine.node.snapshot.SnapshotFormat;
@@ -150,8 +148,6 @@ final class NodeComponents {
     final DiskSpaceMonitor diskMonitor;
     final ReplicaState replica;
     final RaftInbox inbox;
-    final PendingRequestLimit readLimit;
-    final PendingRequestLimit renewalLimit;
     final ProposalSubmitter submitter;
     final Proposer proposer;
     final AdmissionGate admission;
@@ -178,7 +174,6 @@ final class NodeComponents {
 
     private final StateWriter writer;
 
-    private final RaftMemory memory;
     private final NodeRuntime runtime;
     private final LogSubscriber subscriber;
 
@@ -204,7 +199,6 @@ final class NodeComponents {
             NodeRuntime runtime,
             Runnable halt) {
         this.config = config;
-        this.memory = RaftMemory.of(config);
         this.runtime = runtime;
         this.subscriber = listener.logSubscriber();
         this.nanoTime = runtime.nanoTime();
@@ -214,7 +208,9 @@ final class NodeComponents {
         this.writer =
                 StateWriter.open(
                         this.store,
-                        StateOptions.DEFAULT.with(config.memory()),
+                        StateOptions.DEFAULT
+                                .with(config.memory())
+                                .withCheckpoints(config.storage().indexCheckpoints()),
                         task -> runtime.workers().execute("watch-dispatch", task));
         this.state = writer.reader();
 
@@ -234,9 +230,7 @@ final class NodeComponents {
         this.shutdown = new ShutdownCoordinator(memberId, config.tick(), listener, halt);
         this.replica =
                 new ReplicaState(memberId, bootstrap.conf(), state.applied(), metrics, nanoTime);
-        this.readLimit = new PendingRequestLimit(memory.reads());
-        this.renewalLimit = new PendingRequestLimit(memory.renewals());
-        this.inbox = new RaftInbox(config, memory, nanoTime, shutdown::isStopping);
+        this.inbox = new RaftInbox(config, nanoTime, shutdown::isStopping);
         var requestIds = new RequestIdGenerator(memberId, runtime.wallClock().millis());
         this.quota =
                 new BackendQuota(
@@ -248,7 +242,7 @@ final class NodeComponents {
         this.pendingProposals = new PendingProposals(metrics);
         this.submitter =
                 new ProposalSubmitter(
-                        config, memory, requestIds, pendingProposals, inbox, metrics, nanoTime);
+                        config, requestIds, pendingProposals, inbox, metrics, runtime);
         this.proposer =
                 new Proposer(state, replica, quota, stateMemory, diskMonitor, inbox, submitter);
 
@@ -334,12 +328,12 @@ final class NodeComponents {
                         transport
                                 .map(TransportFactory::etcdSnapshotFormat)
                                 .orElse(SnapshotFormat.NATIVE));
-        var snapshots = new OutgoingSnapshots(state.storage()::view, snapshotFormat);
+        var snapshots = new OutgoingSnapshots(state.storage()::snapshotView, snapshotFormat);
         var storage =
                 new RaftLogStorage(
                         log,
                         metrics.logBytesWritten::add,
-                        memory.logBuffer().capacityBytes(),
+                        config.logBufferBytes(),
                         state.applied().index(),
                         bootstrap.conf(),
                         snapshots,
@@ -371,7 +365,7 @@ final class NodeComponents {
                         peerClient,
                         task -> runtime.workers().execute("etcd-member-probe", task));
         this.admission =
-                new AdmissionGate(state, etcdMembers, this::readBarrier, proposer::propose);
+                new AdmissionGate(state, etcdMembers, inbox::readBarrier, proposer::propose);
 
         // Operations that need more than one proposal.
         this.leadershipTransfer =
@@ -395,11 +389,6 @@ final class NodeComponents {
                         peers.map(present -> createLeaseForwarder()),
                         replica::isLeader,
                         nanoTime);
-    }
-
-    /** Starts a ReadIndex request for a client, unless too many are pending. */
-    CompletableFuture<Void> readBarrier() {
-        return readLimit.start(inbox::readBarrier);
     }
 
     /** Ends all watches and discards uncommitted changes. The apply loop must have stopped. */
@@ -521,10 +510,10 @@ final class NodeComponents {
                                 state.applied().index(),
                                 ASYNC_STORAGE_WRITES,
                                 MAX_MESSAGE_BYTES,
-                                memory.applyBytes(),
+                                config.applyBytes(),
                                 NO_LIMIT,
                                 MAX_INFLIGHT_MESSAGES,
-                                memory.inflightBytes(),
+                                config.replicationWindowBytes(),
                                 CHECK_QUORUM,
                                 config.get(PRE_VOTE),
                                 DISABLE_PROPOSAL_FORWARDING,
@@ -541,7 +530,7 @@ final class NodeComponents {
         var checkpointer =
                 new Checkpointer(
                         config,
-                        memory.applyBytes(),
+                        config.applyBytes(),
                         log::sizeOnDisk,
                         nanoTime,
                         metrics.checkpoints,
@@ -564,7 +553,6 @@ final class NodeComponents {
                         quota,
                         stateMemory,
                         observer,
-                        metrics.ranges::value,
                         nanoTime);
         SpaceAlarm spaceAlarm = proposer.spaceAlarm();
         var applier =
@@ -590,7 +578,6 @@ final class NodeComponents {
         var logWriter =
                 new LogWriter(
                         storage,
-                        memory.logBuffer(),
                         diskMonitor,
                         new LogCompactor(config, subscriber),
                         inbox,
@@ -598,7 +585,6 @@ final class NodeComponents {
         var proposals =
                 new ProposalQueue(
                         config,
-                        memory.logBuffer(),
                         pendingProposals,
                         replica,
                         inbox,
@@ -703,9 +689,11 @@ final class NodeComponents {
         LongSupplier stateBytes =
                 () ->
                         state.storage().memoryBytes()
-                                + (config.stateInHeap() ? store.sizeOnDisk() : 0);
+                                + (config.storage().stateInHeap() ? store.sizeOnDisk() : 0);
         LongSupplier storageBytes =
-                () -> log.memoryBytes() + (config.stateInHeap() ? 0 : store.memoryBytes());
+                () ->
+                        log.memoryBytes()
+                                + (config.storage().stateInHeap() ? 0 : store.memoryBytes());
         MemoryMetrics.registerShare(registry, "state", memory.stateBytes(), stateBytes::getAsLong);
         MemoryMetrics.registerShare(
                 registry, "storage", memory.storageBytes(), storageBytes::getAsLong);

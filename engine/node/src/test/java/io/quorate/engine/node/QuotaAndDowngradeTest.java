@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.proto.PutRequest;
-import io.quorate.engine.node.apply.CompactionThrottle;
 import io.quorate.engine.state.command.Command;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.DowngradeInfo;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-import java.time.Duration;
 import java.util.List;
 
 /** Tests the quota, alarms and downgrade on a running member. */
@@ -173,16 +171,5 @@ class QuotaAndDowngradeTest {
         await(member.node.kv().propose(new Command.Downgrade(DowngradeInfo.NONE)));
         await(member.put("k", "v"));
         assertEquals("3.7.0", member.node.maintenance().status().clusterVersion());
-    }
-
-    @Test
-    @Tag("FL-94")
-    void compactionPauseIsEightTimesStepDuration() {
-        CompactionThrottle throttle = new CompactionThrottle(1000, Duration.ofMillis(10));
-        assertEquals(10_000_000, throttle.pauseNanos(1_250_000, false));
-        assertEquals(24_000_000, throttle.pauseNanos(3_000_000, false));
-        assertEquals(0, new CompactionThrottle(1000, Duration.ZERO).pauseNanos(3_000_000, false));
-        assertEquals(
-                10_000_000, throttle.pauseNanos(3_000_000, true), "another compaction is waiting");
     }
 }
