@@ -45,8 +45,8 @@ public final class Compactor {
     /** A step ends after it has read this many bytes of records, regardless of their number. */
     private static final int MAX_STEP_BYTES = 1 << 20;
 
-    /** Taking a version from the index costs a fraction of deleting its record. */
-    private static final int COLLECTED_PER_DELETED = 4;
+    /** Hashing a record, or taking it from the index, costs a fraction of deleting it. */
+    private static final int READS_PER_DELETION = 4;
 
     private static final String SCHEDULED_REVISION_KEY = "scheduledCompactRev";
     private static final String FINISHED_REVISION_KEY = "finishedCompactRev";
@@ -260,7 +260,7 @@ public final class Compactor {
     private boolean runPhase(ReadView view, StepBudget budget, WriteBatch batch) {
         return switch (phase) {
             case IDLE -> throw new IllegalStateException("no compaction is running");
-            case HASH -> scan(view, targetRevision + 1, budget, requireNonNull(hasher)::add);
+            case HASH -> scan(view, targetRevision + 1, budget.times(READS_PER_DELETION), requireNonNull(hasher)::add);
             case INDEX -> deleteGarbage(view, budget, batch);
             case SWEEP -> {
                 long end = interrupted ? targetRevision : finishedRevision + 1;
@@ -313,7 +313,7 @@ public final class Compactor {
 
     /** Takes garbage from the index until the queue is full, deletes it, and repeats. */
     private boolean deleteGarbage(ReadView view, StepBudget budget, WriteBatch batch) {
-        if (!garbage.fill(targetRevision, budget.times(COLLECTED_PER_DELETED))) return false;
+        if (!garbage.fill(targetRevision, budget.times(READS_PER_DELETION))) return false;
         while (!garbage.isEmpty()) {
             if (budget.isSpent()) return false;
             GarbageQueue.Item item = garbage.remove();
