@@ -260,7 +260,12 @@ public final class Compactor {
     private boolean runPhase(ReadView view, StepBudget budget, WriteBatch batch) {
         return switch (phase) {
             case IDLE -> throw new IllegalStateException("no compaction is running");
-            case HASH -> scan(view, targetRevision + 1, budget.times(READS_PER_DELETION), requireNonNull(hasher)::add);
+            case HASH ->
+                    scan(
+                            view,
+                            targetRevision + 1,
+                            budget.times(READS_PER_DELETION),
+                            requireNonNull(hasher)::add);
             case INDEX -> deleteGarbage(view, budget, batch);
             case SWEEP -> {
                 long end = interrupted ? targetRevision : finishedRevision + 1;
