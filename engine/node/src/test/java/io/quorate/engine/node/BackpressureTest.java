@@ -72,7 +72,10 @@ class BackpressureTest {
 
             member.advanceClock(TestMember.CONFIG.requestTimeout());
 
-            assertEquals(EtcdError.OVERLOADED, errorOf(writes.getLast()));
+            // The rejections run concurrently.
+            for (var write : writes.subList(2, 18)) {
+                assertEquals(EtcdError.OVERLOADED, errorOf(write));
+            }
             assertEquals(16, memory.raft().rejectionCount());
             log.release();
             await(member.put("after", "v"));
