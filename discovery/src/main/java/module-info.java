@@ -1,8 +1,8 @@
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The built-in discovery plugins: static configuration, DNS SRV records, and the v3 (token) and v2
- * (URL) discovery protocols.
+ * The built-in discovery plugins: static configuration, DNS SRV records, the v3 (token) and v2
+ * (URL) discovery protocols, and automatic membership.
  */
 @NullMarked
 module io.quorate.discovery {
@@ -18,5 +18,6 @@ module io.quorate.discovery {
             io.quorate.discovery.fixed.StaticDiscoveryProvider,
             io.quorate.discovery.dns.DnsDiscoveryProvider,
             io.quorate.discovery.token.TokenDiscoveryProvider,
-            io.quorate.discovery.token.UrlDiscoveryProvider;
+            io.quorate.discovery.token.UrlDiscoveryProvider,
+            io.quorate.discovery.auto.AutoDiscoveryProvider;
 }

@@ -25,6 +25,7 @@ module io.quorate.engine.node {
     exports io.quorate.engine.node;
     exports io.quorate.engine.node.admission;
     exports io.quorate.engine.node.apply;
+    exports io.quorate.engine.node.automation;
     exports io.quorate.engine.node.codec;
     exports io.quorate.engine.node.config;
     exports io.quorate.engine.node.lease;

@@ -20,7 +20,8 @@ import io.quorate.cli.system.SystemdNotify;
 import io.quorate.cli.terminal.Terminal;
 import io.quorate.engine.node.settings.Configuration;
 import io.quorate.engine.node.settings.Setting;
-import io.quorate.engine.server.EtcdServer;
+import io.quorate.engine.server.ManagedServer;
+import io.quorate.engine.server.Server;
 import io.quorate.engine.server.StartException;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.process.SignalExit;
@@ -226,9 +227,9 @@ public final class Launcher {
     }
 
     private int runServer(ServerConfig config) {
-        EtcdServer server;
+        Server server;
         try {
-            server = EtcdServer.start(config, HeapTrimmer::trim);
+            server = ManagedServer.start(config, HeapTrimmer::trim);
         } catch (StartException | StorageException e) {
             // Operators need only the message; the stack trace is logged at debug level.
             Object error = log.isEnabled(Log.Level.DEBUG) ? e : String.valueOf(e.getMessage());
@@ -248,7 +249,11 @@ public final class Launcher {
         } catch (CancellationException | CompletionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             try {
-                log.fatal("server terminated with a fatal error", "error", cause);
+                if (cause instanceof ConfigException) {
+                    log.fatal("failed to start", "error", String.valueOf(cause.getMessage()));
+                } else {
+                    log.fatal("server terminated with a fatal error", "error", cause);
+                }
             } finally {
                 // Skip the shutdown hooks: a failed server cannot be trusted to stop gracefully.
                 Runtime.getRuntime().halt(EXIT_FAILURE);
@@ -279,7 +284,7 @@ public final class Launcher {
      * Shutdown hook: stops the server gracefully, then terminates the process with the signal that
      * it received.
      */
-    private void stopOnSignal(EtcdServer server) {
+    private void stopOnSignal(Server server) {
         if (server.terminated().isDone()) return;
         log.info("received signal; shutting down");
         server.close();

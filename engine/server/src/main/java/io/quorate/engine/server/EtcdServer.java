@@ -19,6 +19,7 @@ import io.quorate.spi.storage.StorageException;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -27,7 +28,7 @@ import java.util.function.Consumer;
  * listeners, and {@link #close} shuts them down in reverse order. {@code bin/etcd} adds only a
  * command line. Thread-safe.
  */
-public final class EtcdServer implements AutoCloseable {
+public final class EtcdServer implements Server {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     private final ServerConfig config;
@@ -77,13 +78,18 @@ public final class EtcdServer implements AutoCloseable {
      *     request; if it throws, the member fails
      */
     public static EtcdServer start(ServerConfig config, Consumer<Node> beforeServing) {
+        return start(config, Optional.empty(), beforeServing);
+    }
+
+    static EtcdServer start(
+            ServerConfig config, Optional<ManagedStart> managed, Consumer<Node> beforeServing) {
         config.settings().validateAll();
         MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
         StartException.runWrappingConfigErrors(
                 () -> ResourceLimits.check(config, memory.heapBytes()));
         MemberLayout layout = MemberLayout.of(config);
         try (var _ = StartException.wrapConfigErrors(() -> MemberLock.await(layout))) {
-            EtcdServer server = new Startup(config, memory).run();
+            EtcdServer server = new Startup(config, memory, managed).run();
             server.node
                     .ready()
                     .whenComplete((_, failure) -> server.onNodeReady(failure, beforeServing));
@@ -95,20 +101,19 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns a future that completes when client requests are served, or exceptionally if the
-     * member stops first.
-     */
+    @Override
     public CompletableFuture<Void> ready() {
         return lifecycle.ready().copy();
     }
 
-    /**
-     * Returns a future that completes when the member has stopped: normally after {@link #close},
-     * otherwise exceptionally with the cause.
-     */
+    @Override
     public CompletableFuture<Void> terminated() {
         return lifecycle.terminated().copy();
+    }
+
+    /** Returns whether the member has been removed from the cluster, after which it closes. */
+    boolean isRemoved() {
+        return lifecycle.isRemoved();
     }
 
     /** Returns the URLs on which clients are served, with ephemeral ports resolved. */

@@ -7,6 +7,7 @@ import static io.quorate.engine.node.settings.MemberSettings.FEATURE_GATES;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
 import static io.quorate.engine.node.settings.MemberSettings.MEMORY_MLOCK;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
 import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
@@ -31,6 +32,8 @@ import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.tls.x509.CommonName;
 import io.quorate.engine.node.Node;
+import io.quorate.engine.node.automation.Formation;
+import io.quorate.engine.node.automation.Origin;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
@@ -73,6 +76,7 @@ import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.StorageProvider.Part;
 import io.quorate.spi.transport.TransportException;
@@ -103,6 +107,7 @@ final class Startup {
     private final MetricRegistry metrics = new MetricRegistry();
     private final ServerConfig config;
     private final MemoryBudget memory;
+    private final Optional<ManagedStart> managed;
     private final DataDirectory directory;
     private final ServerTls tls;
     private final PluginRegistry plugins;
@@ -112,7 +117,8 @@ final class Startup {
     private record Cluster(InitialMembership membership, Optional<ExistingCluster> existing) {}
 
     /** Checks the data directory, the certificates, the listen addresses and the plugins. */
-    Startup(ServerConfig config, MemoryBudget memory) {
+    Startup(ServerConfig config, MemoryBudget memory, Optional<ManagedStart> managed) {
+        this.managed = managed;
         this.config = config;
         this.memory = memory;
         this.directory = wrapConfigErrors(() -> DataDirectory.inspect(config));
@@ -136,8 +142,7 @@ final class Startup {
 
     private EtcdServer runSteps() {
         // 1. Find the cluster.
-        InitialMembership membership =
-                MembershipDiscovery.discover(config, plugins, directory.isNew());
+        InitialMembership membership = discover(directory.isNew());
         ConfigLogFields.logStartup(config, directory.isNew(), membership);
         ConfigLogFields.logMemoryBudget(config, memory);
         Cluster cluster =
@@ -147,6 +152,7 @@ final class Startup {
 
         // 2. Open the plugins, which may still reject their settings.
         registerFeatureGauges();
+        managed.ifPresent(present -> present.progress().register(metrics));
         long auxiliaryBytes = memory.auxiliaryBytes();
         RequestPolicies policies =
                 wrapConfigErrors(() ->
@@ -219,8 +225,9 @@ final class Startup {
                                 memory));
         // Only plugins that have accepted their settings are remembered.
         if (isDurable()) MemberDescriptor.of(config).update(MemberLayout.of(config));
-        peerHttp.start(routes);
+        peerHttp.start(routes, managed.map(ManagedStart::peerEndpoint));
         logServing(node, network);
+        managed.ifPresent(present -> present.releaseMetricsUrls().run());
         listeners.start(sockets);
         backup.ifPresent(present -> present.start(node, stores.log()));
         return new EtcdServer(config, lifecycle, resources, node, listeners);
@@ -240,12 +247,16 @@ final class Startup {
                 LogFields.of(
                         "listen-client-urls", MemberUrl.toStrings(config.get(LISTEN_CLIENT_URLS))));
         HttpListener.checkBindable(config.allClientListenUrls(), reusePort);
-        HttpListener.checkBindable(config.get(LISTEN_METRICS_URLS), reusePort);
+        if (managed.isEmpty()) {
+            HttpListener.checkBindable(config.get(LISTEN_METRICS_URLS), reusePort);
+        }
         HttpListener.checkBindable(config.get(LISTEN_EXTENSION_URLS), reusePort);
     }
 
     private PluginRegistry loadPlugins() {
-        PluginRegistry registry = PluginRegistry.load(config.get(PLUGINS_DIR));
+        PluginRegistry registry =
+                managed.map(ManagedStart::plugins)
+                        .orElseGet(() -> PluginRegistry.load(config.get(PLUGINS_DIR)));
         registry.requireInstalled(config.get(PLUGINS));
         for (StoragePlugin plugin : registry.storagePlugins()) {
             LOG.log(
@@ -265,8 +276,27 @@ final class Startup {
         return registry;
     }
 
+    /** Returns the initial members, or only this member if they are not needed. */
+    private InitialMembership discover(boolean isFirstStart) {
+        if (managed.isEmpty()) return MembershipDiscovery.discover(config, plugins, isFirstStart);
+        Optional<Origin> origin = managed.get().origin();
+        if (isFirstStart && origin.isEmpty()) {
+            throw new StorageException.CorruptionException(
+                    config.memberDir() + " holds neither a member's data nor its origin", null);
+        }
+        return origin.orElse(null) instanceof Origin.Founded(Formation formation)
+                ? InitialMembership.of(
+                        Formation.initialCluster(formation.founders()), config.get(NAME))
+                : InitialMembership.alone(config);
+    }
+
     private Cluster probeCluster(
             InitialMembership membership, Optional<LogIdentity> storedIdentity) {
+        if (managed.isPresent()) {
+            return managed.get().origin().orElse(null) instanceof Origin.Joined joined
+                    ? new Cluster(membership, Optional.of(joined.cluster()))
+                    : new Cluster(membership, Optional.empty());
+        }
         return new Cluster(
                 membership,
                 ClusterJoiner.findRunningCluster(config, membership, tls, storedIdentity));
@@ -323,8 +353,7 @@ final class Startup {
             Cluster cluster =
                     !directory.isNew() && stores.isUninitialized()
                             ? probeCluster(
-                                    MembershipDiscovery.discover(config, plugins, true),
-                                    Optional.ofNullable(stores.log().identity()))
+                                    discover(true), Optional.ofNullable(stores.log().identity()))
                             : found;
             var environment =
                     new ClusterEnvironment(

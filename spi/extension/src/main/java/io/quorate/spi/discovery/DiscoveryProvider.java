@@ -3,10 +3,13 @@ package io.quorate.spi.discovery;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Stable;
 
+import java.util.Optional;
+
 /**
  * A discovery plugin, which resolves the initial cluster membership at bootstrap. Loaded with
  * {@link java.util.ServiceLoader}. The server runs discovery before it writes anything to disk, and
- * never for a member that already has data.
+ * never for a member that already has data. Alternatively, a plugin {@linkplain
+ * #openMembershipSource selects automatic membership}.
  *
  * <p>Contract:
  *
@@ -30,7 +33,7 @@ public interface DiscoveryProvider extends Plugin {
     /**
      * The minor version of this SPI. The server rejects a provider built for a later minor version.
      */
-    int SPI_MINOR = 0;
+    int SPI_MINOR = 1;
 
     /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();
@@ -52,4 +55,17 @@ public interface DiscoveryProvider extends Plugin {
      * @throws IllegalArgumentException if a setting is unknown or invalid
      */
     InitialCluster discover(DiscoveryEnv env);
+
+    /**
+     * Selects automatic membership, without blocking. Called at every start of {@code bin/etcd},
+     * whether or not the member has data. If it returns a source, {@link #discover} is not called.
+     *
+     * @param env the member and the plugin's settings. The name defaults to the host name
+     * @return empty by default
+     * @throws IllegalArgumentException if a setting is unknown or invalid
+     * @since 1.1
+     */
+    default Optional<MembershipSource> openMembershipSource(DiscoveryEnv env) {
+        return Optional.empty();
+    }
 }

@@ -34,6 +34,7 @@ import static io.quorate.engine.node.settings.PluginSettings.ADMISSION_TIMEOUT;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SESSION_TTL;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_SETTING;
 import static io.quorate.engine.node.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_PATH;
 import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_SERVICE_URL;
 import static io.quorate.engine.node.settings.PluginSettings.LISTEN_EXTENSION_URLS;
@@ -133,8 +134,11 @@ public final class ServerConfigFactory {
         checkAddresses();
         DiscoverySelection.validateFlags(values);
         values.validate(HEARTBEAT_INTERVAL, ELECTION_TIMEOUT, SNAPSHOT_COUNT);
-        // A configuration file may set only the listen URLs.
-        if (!fromFile && values.isSet(LISTEN_CLIENT_URLS) && !values.isSet(ADVERTISE_CLIENT_URLS)) {
+        // A configuration file may set only the listen URLs, and a plugin may supply the others.
+        if (!fromFile
+                && !values.hasValue(DISCOVERY_PLUGIN)
+                && values.isSet(LISTEN_CLIENT_URLS)
+                && !values.isSet(ADVERTISE_CLIENT_URLS)) {
             throw new ConfigException(
                     "--advertise-client-urls is required when --listen-client-urls is set"
                             + " explicitly");
@@ -235,7 +239,7 @@ public final class ServerConfigFactory {
     }
 
     private void warnIfDefaultName() {
-        if (isChanged(NAME)) return;
+        if (isChanged(NAME) || values.hasValue(DISCOVERY_PLUGIN)) return;
         log.warn(
                 "it isn't recommended to use default name, please set a value for --name. Note that"
                         + " etcd might run into issue when multiple members have the same default"

@@ -152,7 +152,7 @@ public final class HistoryIndex {
     }
 
     /** Returns the first point that the history is known to have had. */
-    BackupPosition first() {
+    public BackupPosition first() {
         return snapshots.getFirst().stamp();
     }
 

@@ -80,9 +80,9 @@ public final class PluginSettings {
                     .displayedDefault("derived from the discovery flags")
                     .help(
                             "Discovery plugin that resolves the initial cluster membership.",
-                            "Ignored once the data directory is initialized. etcd's discovery flags"
-                                    + " select a built-in plugin; for example, --initial-cluster"
-                                    + " selects static.");
+                            "auto selects automatic membership. The others are ignored once the data"
+                                    + " directory is initialized. etcd's discovery flags select a"
+                                    + " built-in plugin; for example, --initial-cluster selects static.");
 
     public static final Setting<PluginOptions> DISCOVERY_SETTING =
             STORAGE.pluginOptions("discovery-setting")
@@ -91,6 +91,13 @@ public final class PluginSettings {
                                     + " repeated.",
                             "In the configuration file, use a map from plugin name to a map of"
                                     + " settings.");
+
+    public static final Setting<Optional<Path>> MEMBERSHIP_SECRET_FILE =
+            STORAGE.path("membership-secret-file")
+                    .help(
+                            "Path to a file with a secret that all members share, with which automatic"
+                                    + " membership authenticates them.",
+                            "Required unless peers use mutual TLS. At least 16 bytes.");
 
     public static final Setting<String> DISCOVERY_SERVICE_PATH =
             STORAGE.string("discovery-service-path", "")

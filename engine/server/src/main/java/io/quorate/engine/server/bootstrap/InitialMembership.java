@@ -1,8 +1,13 @@
 package io.quorate.engine.server.bootstrap;
 
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.spi.discovery.InitialCluster;
 
 import java.util.ArrayList;
@@ -57,6 +62,14 @@ public final class InitialMembership {
         boolean localNameIsConfigured = discovered.localName().isEmpty();
         String localName = localNameIsConfigured ? name : discovered.localName();
         return new InitialMembership(members, discovered.token(), localName, localNameIsConfigured);
+    }
+
+    /** Returns a cluster of only the configured member. */
+    public static InitialMembership alone(ServerConfig config) {
+        return of(
+                config.get(NAME),
+                config.get(INITIAL_ADVERTISE_PEER_URLS),
+                config.get(INITIAL_CLUSTER_TOKEN));
     }
 
     /** Returns a single-member cluster. */

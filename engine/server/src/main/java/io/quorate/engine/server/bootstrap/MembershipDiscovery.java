@@ -18,9 +18,11 @@ import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.InitialCluster;
+import io.quorate.spi.discovery.MembershipSource;
 import io.quorate.spi.plugin.Settings;
 
 import java.util.List;
+import java.util.Optional;
 
 /** Resolves the initial cluster membership with the configured discovery plugin. */
 public final class MembershipDiscovery {
@@ -47,17 +49,11 @@ public final class MembershipDiscovery {
                                 + " are found",
                         LogFields.of("discovery", selection.plugin()));
             }
-            return InitialMembership.of(
-                    config.get(NAME), peerUrls, config.get(INITIAL_CLUSTER_TOKEN));
+            return InitialMembership.alone(config);
         }
         try {
             DiscoveryProvider discovery = plugins.discovery(selection.plugin());
-            var env =
-                    new Env(
-                            config.get(NAME),
-                            MemberUrl.toStrings(peerUrls),
-                            config.get(INITIAL_CLUSTER_TOKEN),
-                            new Settings("discovery " + discovery.name(), selection.settings()));
+            DiscoveryEnv env = envFor(config, discovery);
             InitialCluster discoveredCluster =
                     PluginCalls.run(
                             "discovery",
@@ -71,6 +67,27 @@ public final class MembershipDiscovery {
         } catch (DiscoveryException | IllegalArgumentException e) {
             throw new ConfigException(e.getMessage(), e);
         }
+    }
+
+    /**
+     * Returns the source of the desired membership, if the plugin selects automatic membership.
+     *
+     * @throws ConfigException if the plugin is missing or rejects its settings
+     */
+    public static Optional<MembershipSource> openSource(
+            ServerConfig config, PluginRegistry plugins) {
+        DiscoveryProvider discovery = plugins.discovery(config.discovery().plugin());
+        DiscoveryEnv env = envFor(config, discovery);
+        return PluginCalls.configure(
+                "discovery", discovery, () -> discovery.openMembershipSource(env));
+    }
+
+    private static DiscoveryEnv envFor(ServerConfig config, DiscoveryProvider discovery) {
+        return new Env(
+                config.get(NAME),
+                MemberUrl.toStrings(config.get(INITIAL_ADVERTISE_PEER_URLS)),
+                config.get(INITIAL_CLUSTER_TOKEN),
+                new Settings("discovery " + discovery.name(), config.discovery().settings()));
     }
 
     /** The environment passed to a discovery plugin. */

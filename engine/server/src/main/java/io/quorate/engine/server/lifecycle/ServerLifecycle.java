@@ -60,6 +60,11 @@ public final class ServerLifecycle implements NodeListener {
         removed.thenRun(action);
     }
 
+    /** Returns whether the member has been removed from the cluster. */
+    public boolean isRemoved() {
+        return removed.isDone();
+    }
+
     /** Marks the start of shutdown. Returns false if it has already started. */
     public boolean beginClose() {
         return closing.compareAndSet(false, true);

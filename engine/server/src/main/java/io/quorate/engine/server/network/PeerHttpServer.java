@@ -1,6 +1,7 @@
 package io.quorate.engine.server.network;
 
 import io.helidon.webserver.http.HttpRouting;
+import io.helidon.webserver.http.HttpService;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.StreamHttpServer;
@@ -10,6 +11,7 @@ import io.quorate.spi.transport.HttpFallback;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -39,9 +41,14 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
                         });
     }
 
-    /** Starts serving. Requests that arrive earlier wait for this call. */
-    public void start(HttpRoutes routes) {
+    /**
+     * Starts serving. Requests that arrive earlier wait for this call.
+     *
+     * @param membershipEndpoint present with automatic membership
+     */
+    public void start(HttpRoutes routes, Optional<HttpService> membershipEndpoint) {
         HttpRouting.Builder routing = HttpRouting.builder();
+        membershipEndpoint.ifPresent(routing::register);
         routes.addPeerRoutes(routing);
         server.complete(new StreamHttpServer(routing, memory));
     }

@@ -64,8 +64,13 @@ public final class OfflineBackups implements AutoCloseable {
 
     /** Opens the backup store, without accessing it. */
     public OfflineBackups(Source source) {
+        this(source, PluginRegistry.load(source.storage().plugins()));
+    }
+
+    /** Opens the backup store with plugins that are already loaded. */
+    public OfflineBackups(Source source, PluginRegistry plugins) {
         this.source = source;
-        this.plugins = PluginRegistry.load(source.storage().plugins());
+        this.plugins = plugins;
         this.store = BackupPlugins.openStore(plugins, source.url(), source.settings());
         this.catalog = new Catalog(store);
     }
@@ -99,7 +104,7 @@ public final class OfflineBackups implements AutoCloseable {
         var writer = new RestoredMemberWriter(member, (message, fields) -> {});
         writer.checkDirectories();
         writer.checkPlugins(plugins);
-        HistoryIndex index = select(target);
+        HistoryIndex index = select(list(), target);
         var replay = new Replay(catalog, readerOf(index.history()), index, target, progress);
         if (index.history().encrypted() && member.storage().decorator().isEmpty()) {
             throw new ConfigException(
@@ -136,7 +141,7 @@ public final class OfflineBackups implements AutoCloseable {
      */
     public Replay.Summary restoreToFile(RestoreTarget target, Path file, ProgressListener progress)
             throws IOException {
-        HistoryIndex index = select(target);
+        HistoryIndex index = select(list(), target);
         var replay = new Replay(catalog, readerOf(index.history()), index, target, progress);
         try (var staging = new StagedSnapshotFile(file)) {
             Output output =
@@ -154,8 +159,10 @@ public final class OfflineBackups implements AutoCloseable {
         }
     }
 
-    private HistoryIndex select(RestoreTarget target) throws IOException {
-        return new HistorySelector(catalog, this::readerOf).select(list(), target);
+    /** Returns the only one of some histories that a target can mean. */
+    public HistoryIndex select(List<HistoryIndex> histories, RestoreTarget target)
+            throws IOException {
+        return new HistorySelector(catalog, this::readerOf).select(histories, target);
     }
 
     private Replay.Summary run(

@@ -48,7 +48,7 @@ public final class PluginCalls {
      *
      * @throws ConfigException if the plugin rejects a setting or fails unexpectedly
      */
-    static <T> T configure(String kind, Plugin plugin, Supplier<T> call) {
+    public static <T> T configure(String kind, Plugin plugin, Supplier<T> call) {
         try {
             return Objects.requireNonNull(call.get(), "it returned null");
         } catch (IllegalArgumentException e) {

@@ -35,8 +35,11 @@ public final class DataDirectory {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
     /** Permissions of every directory that holds data. */
-    static final FileAttribute<?> OWNER_ONLY =
+    public static final FileAttribute<?> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+
+    /** The subdirectory for the files of automatic membership. */
+    public static final String AUTOMATION_DIR_NAME = "membership";
 
     private static final String MEMBER_DIR_NAME = "member";
     private static final String PROXY_DIR_NAME = "proxy";
@@ -71,7 +74,9 @@ public final class DataDirectory {
         requireComplete(dataDir);
         boolean hasMember = names.contains(MEMBER_DIR_NAME);
         for (String name : names) {
-            if (name.equals(MEMBER_DIR_NAME) || name.equals(PROXY_DIR_NAME)) continue;
+            if (Set.of(MEMBER_DIR_NAME, PROXY_DIR_NAME, AUTOMATION_DIR_NAME).contains(name)) {
+                continue;
+            }
             LOG.log(
                     System.Logger.Level.WARNING,
                     "found invalid file under data directory",
@@ -84,10 +89,6 @@ public final class DataDirectory {
                             : "v2 http proxy has already been deprecated in 3.6 (" + dataDir + ")");
         }
         requireSingleFormat(layout);
-        boolean isNew =
-                !layout.isEtcdFormat()
-                        && MemberLayout.listData(layout.logDir()).isEmpty()
-                        && MemberLayout.listData(layout.stateDir()).isEmpty();
         Map<String, Object> fields =
                 LogFields.of(
                         "data-dir", dataDir, "dir-type", hasMember ? MEMBER_DIR_NAME : "empty");
@@ -97,7 +98,7 @@ public final class DataDirectory {
                         ? "server has already been initialized"
                         : "Initialize and start etcd server",
                 fields);
-        return new DataDirectory(dataDir, layout.logDir(), layout.stateDir(), isNew);
+        return new DataDirectory(dataDir, layout.logDir(), layout.stateDir(), layout.isEmpty());
     }
 
     /** Returns whether there is no data yet, in either format. */

@@ -106,6 +106,11 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
         return !hasQuorateData() && (!listData(snapDir()).isEmpty() || !etcdSegments().isEmpty());
     }
 
+    /** Returns whether there is neither a log nor a state store, in either format. */
+    public boolean isEmpty() {
+        return !isEtcdFormat() && listData(logDir()).isEmpty() && listData(stateDir()).isEmpty();
+    }
+
     /** Returns the names in a directory that belong to a storage plugin or to etcd. */
     static Set<String> listData(Path directory) {
         Set<String> names = DataDirectory.listNamesExceptLostAndFound(directory);

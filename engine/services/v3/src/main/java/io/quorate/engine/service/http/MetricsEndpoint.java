@@ -17,7 +17,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 
 /** Serves {@code /metrics} in the Prometheus text format, for any HTTP method as in etcd. */
-final class MetricsEndpoint implements HttpService {
+public final class MetricsEndpoint implements HttpService {
     private static final Header CONTENT_TYPE =
             HeaderValues.createCached(
                     HeaderNames.CONTENT_TYPE,
@@ -25,7 +25,7 @@ final class MetricsEndpoint implements HttpService {
 
     private final MetricRegistry metrics;
 
-    MetricsEndpoint(MetricRegistry metrics) {
+    public MetricsEndpoint(MetricRegistry metrics) {
         this.metrics = metrics;
     }
 

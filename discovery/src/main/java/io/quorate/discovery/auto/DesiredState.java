@@ -1,0 +1,100 @@
+package io.quorate.discovery.auto;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.spi.discovery.DesiredMembership;
+import io.quorate.spi.discovery.DesiredMembership.Restore;
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.plugin.Settings;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Properties;
+
+/** The settings that may be kept in a file, so that they can change while the members run. */
+record DesiredState(int size, Optional<Restore> restore) {
+    /** The largest cluster. etcd recommends at most seven members. */
+    static final int MAX_SIZE = 9;
+
+    private static final int MAX_FILE_BYTES = 64 << 10;
+
+    /**
+     * Reads the settings.
+     *
+     * @return empty if there are none
+     * @throws IllegalArgumentException if they are invalid
+     */
+    static Optional<DesiredState> read(Settings settings) {
+        int size = (int) settings.getLong("size", 0, 0, MAX_SIZE);
+        Optional<Restore> restore = readRestore(settings);
+        if (size > 0) return Optional.of(new DesiredState(size, restore));
+        if (restore.isEmpty()) return Optional.empty();
+        throw new IllegalArgumentException("set restore-id in the same place as size");
+    }
+
+    private static Optional<Restore> readRestore(Settings settings) {
+        long id = settings.getLong("restore-id", 0, 0, Long.MAX_VALUE);
+        long revision = settings.getLong("restore-revision", 0, 0, Long.MAX_VALUE);
+        Optional<String> history = nonEmpty(settings.getString("restore-history", ""));
+        Optional<Instant> time =
+                nonEmpty(settings.getString("restore-time", "")).map(DesiredState::parseTime);
+        if (id == 0) {
+            if (revision == 0 && history.isEmpty() && time.isEmpty()) return Optional.empty();
+            throw new IllegalArgumentException("a restore needs a positive restore-id");
+        }
+        OptionalLong target = revision == 0 ? OptionalLong.empty() : OptionalLong.of(revision);
+        return Optional.of(new Restore(id, history, target, time));
+    }
+
+    private static Optional<String> nonEmpty(String text) {
+        return text.isEmpty() ? Optional.empty() : Optional.of(text);
+    }
+
+    private static Instant parseTime(String text) {
+        try {
+            return Instant.parse(text);
+        } catch (DateTimeParseException e) {
+            throw new IllegalArgumentException(
+                    "restore-time \"%s\" is not a time such as 2026-12-01T08:30:00Z"
+                            .formatted(text),
+                    e);
+        }
+    }
+
+    /**
+     * Reads a file of {@code key=value} lines.
+     *
+     * @throws DiscoveryException if it is missing or invalid
+     */
+    static DesiredState load(Path file) {
+        try (InputStream in = Files.newInputStream(file)) {
+            var properties = new Properties();
+            properties.load(new StringReader(new String(in.readNBytes(MAX_FILE_BYTES), UTF_8)));
+            Map<String, String> values = new HashMap<>();
+            properties.forEach((key, value) -> values.put((String) key, ((String) value).strip()));
+            var settings = new Settings("discovery auto", values);
+            Optional<DesiredState> state = read(settings);
+            settings.rejectUnknown();
+            return state.orElseThrow(
+                    () -> new IllegalArgumentException("add a line such as \"size=3\""));
+        } catch (IOException e) {
+            throw new DiscoveryException("cannot read %s (%s)".formatted(file, e), e);
+        } catch (IllegalArgumentException e) {
+            throw new DiscoveryException("%s is invalid: %s".formatted(file, e.getMessage()), e);
+        }
+    }
+
+    DesiredMembership with(List<String> peerUrls) {
+        return new DesiredMembership(peerUrls, size, restore);
+    }
+}

@@ -1,0 +1,32 @@
+package io.quorate.engine.node.automation;
+
+import io.quorate.engine.node.automation.Formation.RestorePoint;
+import io.quorate.spi.discovery.DesiredMembership.Restore;
+
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The cluster's continuous backup, as automatic membership sees it. The methods block, and the
+ * messages of their exceptions are meant for the operator. Not thread-safe.
+ */
+public interface Backups {
+    /** Returns whether the backup holds any cluster's history; false if none is configured. */
+    boolean holdsHistory() throws IOException;
+
+    /** Returns the highest ID that {@link #recordRestore} has stored, or 0. */
+    long lastRestoreId() throws IOException;
+
+    /** Records outside the members' volumes that a restore has been carried out. Idempotent. */
+    void recordRestore(long restoreId, long clusterId) throws IOException;
+
+    /**
+     * Restores the data of this founder next to its current data, for {@link Volume#create}.
+     *
+     * @return the state that the request denotes at present
+     */
+    RestorePoint stage(List<Candidate> founders, Restore request) throws IOException;
+
+    /** Stages the state that other founders have restored. */
+    void stage(List<Candidate> founders, RestorePoint point) throws IOException;
+}

@@ -1,0 +1,239 @@
+package io.quorate.engine.node.automation;
+
+import static io.quorate.engine.node.automation.Activity.NOT_DESIRED;
+import static io.quorate.engine.node.automation.Activity.RESTORING;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_ADMISSION;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_BACKUP;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_CONFIGURATION;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
+
+import io.quorate.engine.node.automation.Activity.Progress;
+import io.quorate.engine.node.automation.Formation.RestorePoint;
+import io.quorate.engine.node.automation.PeerStatus.Running;
+import io.quorate.engine.node.automation.PeerStatus.Waiting;
+import io.quorate.engine.node.automation.Volume.Ticket;
+import io.quorate.spi.discovery.DesiredMembership;
+import io.quorate.spi.discovery.DesiredMembership.Restore;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * Finds a cluster for a process that has no usable data.
+ *
+ * <p>It <em>joins</em> a running cluster once the leader has added it, or takes its place in one
+ * that was formed with it. Otherwise it <em>proposes</em> a {@link Formation} of all desired
+ * members, if each of them responds as a candidate and no peer runs a member. It <em>founds</em>
+ * that cluster when, in a later round, all founders propose the same.
+ *
+ * <p>Two clusters cannot be founded with a common candidate (ADR 45). A process founds only what it
+ * has been proposing since before it read the others' proposals, and proposes nothing else
+ * afterwards. Every cluster of which it could be a founder needs its proposal, because a nonce is
+ * only ever proposed with one list of peer URLs.
+ *
+ * <p>Any thread may call {@link #status}.
+ */
+final class Candidacy {
+    private final Volume volume;
+    private final Backups backups;
+    private final RandomGenerator random;
+    private final Consumer<Progress> listener;
+    private final Backoff backupBackoff = new Backoff();
+
+    private Ticket ticket;
+    private volatile Waiting status;
+
+    /** The last formation that passed the checks of the backup. Its data, if any, is staged. */
+    private @Nullable Prepared prepared;
+
+    private record Prepared(Formation formation, Optional<Restore> request) {}
+
+    Candidacy(
+            String name,
+            String peerUrl,
+            DesiredMembership desired,
+            Volume volume,
+            Backups backups,
+            RandomGenerator random,
+            Consumer<Progress> listener) {
+        this.volume = volume;
+        this.backups = backups;
+        this.random = random;
+        this.listener = listener;
+        this.ticket = volume.ticket().orElseGet(() -> new Ticket(random.nextLong(), List.of()));
+        volume.saveTicket(ticket);
+        var self = new Candidate(name, peerUrl, ticket.nonce());
+        this.status = new Waiting(self, !volume.hasData(), desired.restoreId(), Optional.empty());
+    }
+
+    PeerStatus status() {
+        return status;
+    }
+
+    /** Takes a step, and returns the origin of the new member once there is one. */
+    Optional<Origin> step(DesiredMembership desired, Map<String, PeerStatus> statuses) {
+        Peers peers = Peers.of(statuses, status);
+        try {
+            Optional<Origin> origin = findCluster(desired, peers);
+            if (origin.isPresent()) return origin;
+            publish(desired, propose(desired, peers));
+        } catch (IOException e) {
+            backupBackoff.start();
+            publish(desired, Optional.empty());
+            listener.accept(WAITING_FOR_BACKUP.because("%s", String.valueOf(e.getMessage())));
+        }
+        Optional<Formation> proposal = status.proposal();
+        if (proposal.isEmpty()) return Optional.empty();
+        // The statuses include this candidate's own from before the round.
+        if (desired.desiredUrls().stream()
+                .allMatch(url -> peers.waitingAt(url).orElseThrow().proposal().equals(proposal))) {
+            return Optional.of(new Origin.Founded(proposal.get()));
+        }
+        return await(
+                WAITING_FOR_PEERS.because("waiting for all members to agree on a new cluster"));
+    }
+
+    private void publish(DesiredMembership desired, Optional<Formation> proposal) {
+        var self = new Candidate(status.candidate().name(), status.peerUrl(), ticket.nonce());
+        status = new Waiting(self, status.empty(), desired.restoreId(), proposal);
+    }
+
+    private <T> Optional<T> await(Progress progress) {
+        listener.accept(progress);
+        return Optional.empty();
+    }
+
+    /** Looks for a running cluster that has a place for this candidate. */
+    private Optional<Origin> findCluster(DesiredMembership desired, Peers peers)
+            throws IOException {
+        Candidate self = status.candidate();
+        List<Running> running =
+                peers.running().filter(peer -> peer.restoreId() >= desired.restoreId()).toList();
+        for (Running peer : running) {
+            if (peer.lists(self.joiningId())) {
+                return Optional.of(new Origin.Joined(peer.cluster(), peer.restoreId()));
+            }
+        }
+        for (Running peer : running) {
+            if (peer.origin().orElse(null) instanceof Origin.Founded founded
+                    && founded.formation().founders().contains(self)
+                    && stage(founded.formation())) {
+                return Optional.of(founded);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Stages the data of a formation, and returns false if that has to wait. */
+    private boolean stage(Formation formation) throws IOException {
+        Optional<RestorePoint> point = formation.restorePoint();
+        if (point.isEmpty() || (prepared != null && prepared.formation.equals(formation))) {
+            return true;
+        }
+        if (backupBackoff.skip()) return false;
+        beginRestore(point.get().restoreId());
+        backups.stage(formation.founders(), point.get());
+        return true;
+    }
+
+    private void beginRestore(long restoreId) {
+        prepared = null;
+        listener.accept(RESTORING.because("restoring the backup for restore-id %d", restoreId));
+    }
+
+    /** Returns the cluster that this candidate agrees to found, or reports why there is none. */
+    private Optional<Formation> propose(DesiredMembership desired, Peers peers) throws IOException {
+        Optional<Progress> obstacle = findObstacle(desired, peers);
+        if (obstacle.isPresent()) return await(obstacle.get());
+        List<String> urls = desired.desiredUrls();
+        if (!ticket.proposedUrls().equals(urls)) {
+            boolean used = !ticket.proposedUrls().isEmpty();
+            ticket = new Ticket(used ? random.nextLong() : ticket.nonce(), urls);
+            volume.saveTicket(ticket);
+            if (used) return Optional.empty();
+        }
+        List<Candidate> founders =
+                urls.stream().map(url -> peers.waitingAt(url).orElseThrow().candidate()).toList();
+        if (founders.stream().map(Candidate::name).distinct().count() < founders.size()) {
+            return await(
+                    WAITING_FOR_CONFIGURATION.because(
+                            "several members have the same name; give each its own --name"));
+        }
+        if (prepared != null && isCurrent(prepared, founders, desired, peers)) {
+            return Optional.of(prepared.formation);
+        }
+        if (backupBackoff.skip()) return Optional.empty();
+        publish(desired, Optional.empty());
+        var formation = new Formation(founders, prepareData(founders, desired.restore()));
+        prepared = new Prepared(formation, desired.restore());
+        return Optional.of(formation);
+    }
+
+    private Optional<Progress> findObstacle(DesiredMembership desired, Peers peers) {
+        List<String> urls = desired.desiredUrls();
+        if (!urls.contains(status.peerUrl())) {
+            return Optional.of(
+                    NOT_DESIRED.because(
+                            "%s is not among the %d desired members; stop it, or raise the size",
+                            status.peerUrl(), urls.size()));
+        }
+        if (peers.running().anyMatch(peer -> peer.restoreId() < desired.restoreId())) {
+            return Optional.of(
+                    WAITING_FOR_PEERS.because("waiting for all members to stop for the restore"));
+        }
+        if (peers.running().anyMatch(Running::leader)) {
+            return Optional.of(
+                    WAITING_FOR_ADMISSION.because("waiting for the leader to add this member"));
+        }
+        boolean foundData = peers.waiting().anyMatch(peer -> !peer.empty());
+        if (peers.running().findAny().isPresent() || (foundData && desired.restore().isEmpty())) {
+            return Optional.of(Reconciler.NO_QUORUM);
+        }
+        List<String> silent = peers.silent(urls);
+        return silent.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        WAITING_FOR_PEERS.because(
+                                "a cluster is formed only when all members respond; waiting for %s",
+                                silent));
+    }
+
+    /**
+     * Tests whether a prepared formation can still be agreed on. Founders restore different states
+     * if a late upload has extended the backup in between, and then both start over.
+     */
+    private static boolean isCurrent(
+            Prepared prepared, List<Candidate> founders, DesiredMembership desired, Peers peers) {
+        return prepared.formation.founders().equals(founders)
+                && prepared.request.equals(desired.restore())
+                && peers.waiting()
+                        .flatMap(peer -> peer.proposal().stream())
+                        .filter(proposal -> proposal.founders().equals(founders))
+                        .allMatch(prepared.formation::equals);
+    }
+
+    /** Checks that the backup allows the new cluster, and stages its data if it has any. */
+    private Optional<RestorePoint> prepareData(List<Candidate> founders, Optional<Restore> request)
+            throws IOException {
+        if (request.isEmpty() && !backups.holdsHistory()) return Optional.empty();
+        long lastId = backups.lastRestoreId();
+        if (request.isEmpty()) {
+            throw new IOException(
+                    "all members are empty, but the backup holds a history; to restore it, set restore-id=%d; to start empty, use another --backup-url"
+                            .formatted(lastId + 1));
+        }
+        if (request.get().id() <= lastId) {
+            throw new IOException(
+                    "restore-id %d has been used; to restore again, set restore-id=%d"
+                            .formatted(request.get().id(), lastId + 1));
+        }
+        beginRestore(request.get().id());
+        return Optional.of(backups.stage(founders, request.get()));
+    }
+}

@@ -1,0 +1,271 @@
+package io.quorate.engine.node.automation;
+
+import static io.quorate.engine.node.automation.Activity.ADDING_MEMBER;
+import static io.quorate.engine.node.automation.Activity.REMOVING_MEMBER;
+import static io.quorate.engine.node.automation.Activity.STABLE;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_PEERS;
+import static io.quorate.engine.node.automation.Activity.WAITING_FOR_QUORUM;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.automation.Activity.Progress;
+import io.quorate.engine.node.automation.PeerStatus.Running;
+import io.quorate.engine.node.automation.PeerStatus.Waiting;
+import io.quorate.engine.state.command.Command;
+import io.quorate.engine.state.model.Member;
+import io.quorate.spi.discovery.DesiredMembership;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Moves a running cluster toward the desired membership, one change at a time. Every member works
+ * out the next change in order to report it, and the leader makes it. Nothing is remembered, so a
+ * new leader continues where the previous one stopped. Not thread-safe.
+ *
+ * <p>The first matching row decides:
+ *
+ * <pre>
+ * condition                                             change
+ * ----------------------------------------------------  ---------------------------------------
+ * there is a learner                                    remove it if it has been superseded or is
+ *                                                       not desired; promote it when it is ready
+ * a candidate responds at a voter's URL                 remove the voter
+ * all desired URLs respond, and a surplus voter does not  remove it
+ * a candidate responds at a desired URL                 add it as a learner
+ * all desired members vote, and there is a surplus one  remove it
+ * </pre>
+ *
+ * <p>A voter is thus removed because it says that it has lost its data, or because it is not
+ * desired, but never because it is silent.
+ */
+final class Reconciler {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.node");
+
+    static final Progress NO_QUORUM =
+            WAITING_FOR_QUORUM.because(
+                    "the cluster has data but no leader; start the members that are down. If most"
+                            + " of them have lost their data, raise restore-id to restore the backup;"
+                            + " see \"Quorum loss\" in docs/operations/automatic-membership.md");
+
+    private final Cluster cluster;
+    private final Backoff backoff = new Backoff();
+
+    /** Completes with whether the last change succeeded. */
+    private CompletableFuture<Boolean> lastChange = CompletableFuture.completedFuture(true);
+
+    /** The commit index of the previous round. A learner that has applied it has caught up. */
+    private long catchUpIndex = Long.MAX_VALUE;
+
+    /** What to report, and what the leader does, if anything. */
+    private record Plan(
+            Progress progress, Optional<Function<Cluster, CompletableFuture<?>>> change) {
+        static Plan await(Progress progress) {
+            return new Plan(progress, Optional.empty());
+        }
+
+        static Plan propose(Progress progress, Command change) {
+            return new Plan(progress, Optional.of(cluster -> cluster.reconfigure(change)));
+        }
+    }
+
+    Reconciler(Cluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Starts the next change if this member is the leader and none is in progress. */
+    Progress step(DesiredMembership desired, Running own, Peers peers) {
+        if (cluster.leader() == 0) return NO_QUORUM;
+        if (own.appliedIndex() == 0) return ADDING_MEMBER.because("catching up with the leader");
+        Plan plan = new Round(desired, own, peers, catchUpIndex).plan();
+        catchUpIndex = cluster.committedIndex();
+        if (own.leader() && plan.change.isPresent() && isIdle()) {
+            lastChange =
+                    plan.change
+                            .get()
+                            .apply(cluster)
+                            .handle((_, failure) -> {
+                                if (failure != null) logFailure(plan.progress, failure);
+                                return failure == null;
+                            });
+        }
+        return plan.progress;
+    }
+
+    private boolean isIdle() {
+        if (!lastChange.isDone()) return false;
+        if (!lastChange.join()) backoff.start();
+        lastChange = CompletableFuture.completedFuture(true);
+        return !backoff.skip();
+    }
+
+    private static void logFailure(Progress change, Throwable failure) {
+        LOG.log(
+                System.Logger.Level.INFO,
+                "a membership change is not possible yet; retrying",
+                LogFields.of(
+                        "change",
+                        change.description(),
+                        "error",
+                        String.valueOf(failure.getMessage())));
+    }
+
+    /** The knowledge of one round. */
+    private record Round(DesiredMembership desired, Running own, Peers peers, long catchUpIndex) {
+        Plan plan() {
+            return members()
+                    .filter(Member::learner)
+                    .findFirst()
+                    .map(this::planForLearner)
+                    .or(this::removeSuperseded)
+                    .or(() -> removeSurplus(false))
+                    .or(this::addCandidate)
+                    .or(() -> removeSurplus(true))
+                    .orElseGet(this::awaitPeers);
+        }
+
+        private Plan planForLearner(Member learner) {
+            if (isSuperseded(learner)) return remove(learner, "it has lost its data");
+            if (!isDesired(learner)) return remove(learner, "it is not desired");
+            if (statusOf(learner).filter(status -> isCaughtUp(status, catchUpIndex)).isPresent()) {
+                return Plan.propose(
+                        ADDING_MEMBER.because("promoting learner %s", describe(learner)),
+                        new Command.MemberPromote(learner.id()));
+            }
+            return Plan.await(
+                    ADDING_MEMBER.because("waiting for learner %s to catch up", describe(learner)));
+        }
+
+        private static boolean isCaughtUp(Running status, long index) {
+            return status.appliedIndex() > 0 && status.appliedIndex() >= index;
+        }
+
+        private Optional<Plan> removeSuperseded() {
+            return members()
+                    .filter(this::isSuperseded)
+                    .findFirst()
+                    .map(voter -> remove(voter, "it has lost its data"));
+        }
+
+        private Optional<Plan> addCandidate() {
+            return candidates()
+                    .filter(candidate -> !own.lists(candidate.joiningId()))
+                    .findFirst()
+                    .map(candidate ->
+                            Plan.propose(
+                                    ADDING_MEMBER.because(
+                                            "adding learner %s", describe(candidate.asLearner())),
+                                    new Command.MemberAdd(candidate.asLearner())));
+        }
+
+        /**
+         * Removes a voter that is not desired, once every member has seen the new size. One that
+         * still runs goes last, because it may be needed for the quorum.
+         */
+        private Optional<Plan> removeSurplus(boolean running) {
+            List<Running> remaining =
+                    clusterPeers().filter(peer -> isDesiredUrl(peer.peerUrl())).toList();
+            if (!peers.silent(desired.desiredUrls()).isEmpty()
+                    || remaining.stream().anyMatch(peer -> peer.desiredSize() != desired.size())
+                    || (running && countReady(remaining) < desired.size())) {
+                return Optional.empty();
+            }
+            return members()
+                    .filter(voter -> !isDesired(voter) && statusOf(voter).isPresent() == running)
+                    .min(Comparator.comparing(voter -> statusOf(voter).orElse(own).leader()))
+                    .map(voter ->
+                            voter.id() == own.memberId() && own.leader()
+                                    ? transferLeadership(remaining.getFirst())
+                                    : remove(voter, "it is not desired"));
+        }
+
+        private long countReady(List<Running> statuses) {
+            return statuses.stream()
+                    .filter(peer -> own.lists(peer.memberId()) && peer.appliedIndex() > 0)
+                    .count();
+        }
+
+        private Plan transferLeadership(Running target) {
+            return new Plan(
+                    REMOVING_MEMBER.because("transferring leadership to %s", target.peerUrl()),
+                    Optional.of(cluster -> cluster.moveLeader(target.memberId())));
+        }
+
+        private Plan remove(Member member, String reason) {
+            List<Member> voters =
+                    members().filter(other -> !other.learner() && !other.equals(member)).toList();
+            long responding = voters.stream().filter(voter -> statusOf(voter).isPresent()).count();
+            if (!member.learner() && responding <= voters.size() / 2) {
+                return Plan.await(
+                        WAITING_FOR_PEERS.because(
+                                "too few members respond to remove member %s", describe(member)));
+            }
+            return Plan.propose(
+                    REMOVING_MEMBER.because("removing member %s: %s", describe(member), reason),
+                    new Command.MemberRemove(member.id()));
+        }
+
+        private Plan awaitPeers() {
+            List<String> missing =
+                    desired.desiredUrls().stream()
+                            .filter(url ->
+                                    clusterPeers().noneMatch(peer -> peer.peerUrl().equals(url)))
+                            .toList();
+            if (!missing.isEmpty()) {
+                return Plan.await(WAITING_FOR_PEERS.because("waiting for %s", missing));
+            }
+            return Plan.await(
+                    members().allMatch(this::isDesired)
+                            ? STABLE.because("the cluster has the desired size, %d", desired.size())
+                            : WAITING_FOR_PEERS.because(
+                                    "waiting for all members to be ready for a size of %d",
+                                    desired.size()));
+        }
+
+        private Stream<Member> members() {
+            return own.cluster().members().stream();
+        }
+
+        private Stream<Running> clusterPeers() {
+            return peers.running()
+                    .filter(peer -> peer.cluster().clusterId() == own.cluster().clusterId());
+        }
+
+        /** Returns the candidates at desired URLs, except those that wait for a later restore. */
+        private Stream<Candidate> candidates() {
+            return peers.waiting()
+                    .filter(peer -> isDesiredUrl(peer.peerUrl()))
+                    .filter(peer -> peer.restoreId() <= own.restoreId())
+                    .map(Waiting::candidate);
+        }
+
+        private Optional<Running> statusOf(Member member) {
+            return clusterPeers().filter(peer -> peer.memberId() == member.id()).findAny();
+        }
+
+        private boolean isSuperseded(Member member) {
+            return candidates()
+                    .anyMatch(candidate ->
+                            member.peerUrls().contains(candidate.peerUrl())
+                                    && member.id() != candidate.joiningId());
+        }
+
+        /** A member that predates automatic membership may be listed with another spelling. */
+        private boolean isDesired(Member member) {
+            return member.peerUrls().stream().anyMatch(this::isDesiredUrl)
+                    || statusOf(member).filter(peer -> isDesiredUrl(peer.peerUrl())).isPresent();
+        }
+
+        private boolean isDesiredUrl(String url) {
+            return desired.desiredUrls().contains(url);
+        }
+
+        private static String describe(Member member) {
+            return "%x at %s".formatted(member.id(), String.join(",", member.peerUrls()));
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.quorate.engine.node.automation;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A member's data directory, as automatic membership sees it. Each change is atomic and durable,
+ * and throws {@link io.quorate.spi.storage.StorageException} if it fails. Not thread-safe.
+ */
+public interface Volume {
+    /** Returns whether there is a member's data, usable or not. An origin counts as data. */
+    boolean hasData();
+
+    /** Returns the origin of the data. Empty also if the data predates automatic membership. */
+    Optional<Origin> origin();
+
+    /** Returns the ticket, if one is stored. */
+    Optional<Ticket> ticket();
+
+    /** Stores or replaces the ticket. */
+    void saveTicket(Ticket ticket);
+
+    /** Deletes the ticket and any staged data. */
+    void deleteTicket();
+
+    /** Moves the data out of the way, and keeps it. */
+    void setAside(Obsolescence reason);
+
+    /**
+     * Creates a member in a volume that has no data. A restored member gets the data that {@link
+     * Backups} has staged last.
+     */
+    void create(Origin origin);
+
+    /**
+     * The durable part of a candidate, which lets it take its place among the founders after a
+     * crash.
+     *
+     * @param nonce see {@link Candidate}
+     * @param proposedUrls the peer URLs of the only founders that the nonce is proposed with; empty
+     *     before the first proposal
+     */
+    record Ticket(long nonce, List<String> proposedUrls) {
+        public Ticket {
+            proposedUrls = List.copyOf(proposedUrls);
+        }
+    }
+
+    /** Why data is not used any more. */
+    enum Obsolescence {
+        /** Its member has been removed from the cluster. */
+        REMOVED,
+        /** It is corrupt. */
+        CORRUPT,
+        /** Another cluster has taken the place of its cluster, as after a restore. */
+        SUPERSEDED
+    }
+}

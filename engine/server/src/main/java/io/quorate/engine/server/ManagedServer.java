@@ -1,0 +1,293 @@
+package io.quorate.engine.server;
+
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.PluginSettings.DISCOVERY_PLUGIN;
+import static io.quorate.engine.node.settings.PluginSettings.PLUGINS_DIR;
+import static io.quorate.engine.server.StartException.wrapConfigErrors;
+
+import io.helidon.webserver.http.HttpService;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.Cluster;
+import io.quorate.engine.node.Node;
+import io.quorate.engine.node.automation.Activity;
+import io.quorate.engine.node.automation.LocalMember;
+import io.quorate.engine.node.automation.MembershipController;
+import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.server.automation.AutomationConfig;
+import io.quorate.engine.server.automation.FileVolume;
+import io.quorate.engine.server.automation.ProgressReporter;
+import io.quorate.engine.server.automation.StandbyListeners;
+import io.quorate.engine.server.automation.StatusExchange;
+import io.quorate.engine.server.automation.StoredBackups;
+import io.quorate.engine.server.bootstrap.MembershipDiscovery;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.network.ServerTls;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.state.compat.UnsupportedEntryException;
+import io.quorate.spi.discovery.DesiredMembership;
+import io.quorate.spi.discovery.DiscoveryException;
+import io.quorate.spi.discovery.MembershipSource;
+import io.quorate.spi.storage.StorageException;
+
+import org.jspecify.annotations.Nullable;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/**
+ * A process with automatic membership (ADR 45). One thread runs a {@link MembershipController},
+ * which starts an {@link EtcdServer} whenever there is a member to run. In between, {@link
+ * StandbyListeners} answer probes and peers. Thread-safe.
+ */
+public final class ManagedServer implements Server {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    private static final Duration ACTIVE_INTERVAL = Duration.ofMillis(200);
+    private static final Duration STABLE_INTERVAL = Duration.ofSeconds(1);
+
+    private final PluginRegistry plugins;
+    private final MembershipSource source;
+    private final Consumer<Node> beforeServing;
+    private final FileVolume volume;
+    private final StatusExchange exchange;
+    private final StandbyListeners standby;
+    private final ProgressReporter progress = new ProgressReporter();
+
+    private final CompletableFuture<Void> ready = new CompletableFuture<>();
+    private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+    private final AtomicBoolean closing = new AtomicBoolean();
+
+    private volatile @Nullable EtcdServer current;
+
+    private ManagedServer(
+            ServerConfig config,
+            PluginRegistry plugins,
+            MembershipSource source,
+            Consumer<Node> beforeServing) {
+        AutomationConfig.checkStorage(config, plugins);
+        ServerTls tls = ServerTls.of(config);
+        this.plugins = plugins;
+        this.source = source;
+        this.beforeServing = beforeServing;
+        this.volume = new FileVolume(MemberLayout.of(config));
+        this.exchange = new StatusExchange(tls.peer(), AutomationConfig.readSecret(config));
+        this.standby = new StandbyListeners(config, tls, progress);
+        standby.openProbes();
+    }
+
+    /**
+     * Starts automatic membership if the discovery plugin selects it, and otherwise a member as by
+     * {@link EtcdServer#start(ServerConfig, Consumer)}. The former returns as soon as probes are
+     * served, and reports later errors through {@link #terminated}.
+     */
+    public static Server start(ServerConfig config, Consumer<Node> beforeServing) {
+        if (config.get(DISCOVERY_PLUGIN).isEmpty()) return EtcdServer.start(config, beforeServing);
+        ServerConfig named = AutomationConfig.withName(config);
+        PluginRegistry plugins =
+                wrapConfigErrors(() -> PluginRegistry.load(config.get(PLUGINS_DIR)));
+        Optional<MembershipSource> source = MembershipDiscovery.openSource(named, plugins);
+        if (source.isEmpty()) return EtcdServer.start(config, beforeServing);
+        ManagedServer server =
+                wrapConfigErrors(
+                        () -> new ManagedServer(named, plugins, source.get(), beforeServing));
+        Thread.ofPlatform().daemon().name("membership").start(() -> server.run(named));
+        return server;
+    }
+
+    private void run(ServerConfig named) {
+        try (exchange;
+                standby) {
+            Optional<MemberUrl> peerUrl = awaitPeerUrl();
+            if (peerUrl.isEmpty()) return;
+            var rounds =
+                    new Rounds(AutomationConfig.withPeerUrl(named, peerUrl.get()), peerUrl.get());
+            do {
+                rounds.runOne();
+            } while (pause());
+        } catch (RuntimeException | Error e) {
+            if (!closing.get()) fail(e);
+        }
+    }
+
+    private Optional<MemberUrl> awaitPeerUrl() {
+        do {
+            try {
+                return Optional.of(MemberUrl.parse(source.localPeerUrl()));
+            } catch (DiscoveryException e) {
+                reportUnknownConfiguration(e);
+            }
+        } while (pause());
+        return Optional.empty();
+    }
+
+    private void reportUnknownConfiguration(DiscoveryException e) {
+        progress.setDesiredSize(0);
+        progress.report(
+                Activity.WAITING_FOR_CONFIGURATION.because("%s", String.valueOf(e.getMessage())));
+    }
+
+    /** Waits for the next round, and returns whether there is one. */
+    private boolean pause() {
+        boolean stable = progress.current().activity() == Activity.STABLE;
+        LockSupport.parkNanos((stable ? STABLE_INTERVAL : ACTIVE_INTERVAL).toNanos());
+        return !closing.get() && !terminated.isDone();
+    }
+
+    private void fail(Throwable cause) {
+        ready.completeExceptionally(cause);
+        terminated.completeExceptionally(cause);
+    }
+
+    /**
+     * An entry that this release cannot apply is reported like corruption, but the data is intact.
+     */
+    private static boolean isCorruption(@Nullable Throwable failure) {
+        return failure instanceof StorageException.CorruptionException
+                && !(failure.getCause() instanceof UnsupportedEntryException);
+    }
+
+    @Override
+    public CompletableFuture<Void> ready() {
+        return ready.copy();
+    }
+
+    @Override
+    public CompletableFuture<Void> terminated() {
+        return terminated.copy();
+    }
+
+    /** Stops the running member, but does not wait for a start or a restore, which are atomic. */
+    @Override
+    public void close() {
+        if (!closing.compareAndSet(false, true)) return;
+        try {
+            EtcdServer server = current;
+            if (server != null) server.close();
+        } finally {
+            ready.cancel(false);
+            terminated.complete(null);
+        }
+    }
+
+    /** Connects the controller to this process. Used only by the membership thread. */
+    private final class Rounds implements LocalMember.Starter {
+        private final ServerConfig config;
+        private final MembershipController controller;
+        private final HttpService endpoint;
+
+        Rounds(ServerConfig config, MemberUrl peerUrl) {
+            this.config = config;
+            this.controller =
+                    new MembershipController(
+                            config.get(NAME),
+                            peerUrl.text(),
+                            volume,
+                            new StoredBackups(config, plugins, volume),
+                            this,
+                            new SecureRandom(),
+                            progress::report);
+            this.endpoint = exchange.endpoint(controller::status);
+            // The port also keeps a second process with this configuration away from the data.
+            standby.openPeerPorts(endpoint);
+        }
+
+        void runOne() {
+            DesiredMembership desired;
+            try {
+                desired = source.desired();
+            } catch (DiscoveryException e) {
+                controller.stepWithoutConfiguration();
+                reportUnknownConfiguration(e);
+                return;
+            }
+            progress.setDesiredSize(desired.size());
+            var statuses =
+                    exchange.ask(
+                            controller.peersToAsk(desired),
+                            desired.desiredUrls(),
+                            controller.memberId());
+            if (!closing.get()) controller.step(desired, statuses);
+        }
+
+        @Override
+        public Optional<LocalMember> start(Optional<Origin> origin) {
+            EtcdServer server;
+            try {
+                volume.checkIntegrity();
+                standby.closePeerPorts();
+                var managed =
+                        new ManagedStart(plugins, origin, endpoint, progress, standby::closeProbes);
+                server = EtcdServer.start(config, Optional.of(managed), beforeServing);
+            } catch (StorageException e) {
+                if (!isCorruption(e)) throw e;
+                LOG.log(
+                        System.Logger.Level.ERROR,
+                        "the data is corrupt; it is moved aside once the cluster admits a new member",
+                        LogFields.of("error", String.valueOf(e.getMessage())));
+                standBy();
+                return Optional.empty();
+            }
+            current = server;
+            if (closing.get()) server.close();
+            server.ready().thenRun(() -> ready.complete(null));
+            server.terminated().exceptionally(this::onFailure);
+            return Optional.of(new RunningMember(server, this::standBy));
+        }
+
+        private void standBy() {
+            current = null;
+            standby.openProbes();
+            standby.openPeerPorts(endpoint);
+        }
+
+        /**
+         * A failed member cannot be stopped reliably, so the next process replaces corrupt data.
+         */
+        private @Nullable Void onFailure(Throwable thrown) {
+            Throwable cause =
+                    thrown instanceof CompletionException e && e.getCause() != null
+                            ? e.getCause()
+                            : thrown;
+            try {
+                if (isCorruption(cause)) volume.markCorrupt(cause);
+            } finally {
+                fail(cause);
+            }
+            return null;
+        }
+    }
+
+    private record RunningMember(EtcdServer server, Runnable afterStop) implements LocalMember {
+        @Override
+        public Cluster cluster() {
+            return server.node().cluster();
+        }
+
+        @Override
+        public boolean isReady() {
+            return server.ready().state() == Future.State.SUCCESS;
+        }
+
+        @Override
+        public boolean isRemoved() {
+            return server.isRemoved();
+        }
+
+        @Override
+        public void stop() {
+            server.close();
+            // A removed member closes itself, on another thread.
+            server.terminated().join();
+            afterStop.run();
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.quorate.engine.server.automation;
+
+import static io.quorate.engine.node.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.node.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.node.settings.MemberSettings.NAME;
+import static io.quorate.engine.node.settings.MemberSettings.WAL_DIR;
+import static io.quorate.engine.node.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.engine.node.settings.Setting;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.storage.Stores;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks the configuration that all members share, and completes it for one of them. The methods
+ * throw {@link ConfigException} if it is unsuitable.
+ */
+public final class AutomationConfig {
+    /**
+     * Anyone who can reach a peer port gets a signature, and can try to guess the secret offline.
+     */
+    private static final int MIN_SECRET_BYTES = 16;
+
+    private static final int MAX_SECRET_BYTES = 4096;
+
+    private AutomationConfig() {}
+
+    /** Names the member after the first label of the host name, unless it has a name. */
+    public static ServerConfig withName(ServerConfig config) {
+        if (isSetByOperator(config, NAME)) return config;
+        try {
+            // Unlike getLocalHost, this works while the name is not in DNS.
+            Path file = Path.of("/proc/sys/kernel/hostname");
+            String host =
+                    Files.exists(file)
+                            ? Files.readString(file).strip()
+                            : InetAddress.getLocalHost().getHostName();
+            return config.with(NAME, host.replaceFirst("\\..*", ""));
+        } catch (IOException e) {
+            throw new ConfigException("cannot determine the host name; set --name", e);
+        }
+    }
+
+    /** Advertises a peer URL, and its host for clients unless client URLs are configured. */
+    public static ServerConfig withPeerUrl(ServerConfig config, MemberUrl url) {
+        if (isSetByOperator(config, INITIAL_ADVERTISE_PEER_URLS)
+                && !config.get(INITIAL_ADVERTISE_PEER_URLS).equals(List.of(url))) {
+            throw new ConfigException(
+                    "the discovery plugin gives this member the peer URL %s; remove %s"
+                            .formatted(url, INITIAL_ADVERTISE_PEER_URLS));
+        }
+        if (config.get(MEMBERSHIP_SECRET_FILE).isEmpty() && !usesMutualTls(config, url)) {
+            throw new ConfigException(
+                    "automatic membership must authenticate new members; use https peer URLs with"
+                            + " --peer-trusted-ca-file and --peer-client-cert-auth, or set "
+                            + MEMBERSHIP_SECRET_FILE);
+        }
+        ServerConfig result = config.with(INITIAL_ADVERTISE_PEER_URLS, url);
+        if (isSetByOperator(config, ADVERTISE_CLIENT_URLS)) return result;
+        MemberUrl listen = config.get(LISTEN_CLIENT_URLS).getFirst();
+        return result.with(
+                ADVERTISE_CLIENT_URLS,
+                listen.isUnixSocket()
+                        ? listen
+                        : MemberUrl.of(listen.scheme(), url.host(), listen.port()));
+    }
+
+    private static boolean usesMutualTls(ServerConfig config, MemberUrl url) {
+        return url.isSecure()
+                && config.get(LISTEN_PEER_URLS).stream().allMatch(MemberUrl::isSecure)
+                && config.peerTls().trustedCa().isPresent()
+                && config.peerTls().clientCertAuth();
+    }
+
+    private static boolean isSetByOperator(ServerConfig config, Setting<?> setting) {
+        return config.launch().changedFlags().containsKey(setting.name());
+    }
+
+    /** Requires all data to be durable and in one directory, which can be moved atomically. */
+    public static void checkStorage(ServerConfig config, PluginRegistry plugins) {
+        if (config.get(WAL_DIR).isPresent()) {
+            throw new ConfigException(
+                    "automatic membership does not support --wal-dir; keep the log in --data-dir");
+        }
+        if (!Stores.isDurable(config.storage(), plugins)) {
+            throw new ConfigException(
+                    "automatic membership needs durable storage; choose a storage plugin such as file");
+        }
+    }
+
+    /** Returns the shared secret without surrounding white space, if one is configured. */
+    public static Optional<byte[]> readSecret(ServerConfig config) {
+        return config.get(MEMBERSHIP_SECRET_FILE)
+                .map(file -> {
+                    try (InputStream in = Files.newInputStream(file)) {
+                        String secret =
+                                new String(in.readNBytes(MAX_SECRET_BYTES), ISO_8859_1).strip();
+                        if (secret.length() >= MIN_SECRET_BYTES) return secret.getBytes(ISO_8859_1);
+                    } catch (IOException e) {
+                        throw new ConfigException(
+                                "cannot read " + MEMBERSHIP_SECRET_FILE + ": " + e, e);
+                    }
+                    throw new ConfigException(
+                            "the secret in %s is shorter than %d bytes; create one with \"openssl rand -hex 32\""
+                                    .formatted(file, MIN_SECRET_BYTES));
+                });
+    }
+}

@@ -1,0 +1,247 @@
+package io.quorate.engine.server.automation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.node.automation.Candidate;
+import io.quorate.engine.node.automation.Formation;
+import io.quorate.engine.node.automation.Formation.RestorePoint;
+import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.node.automation.PeerStatus;
+import io.quorate.engine.node.automation.Volume.Ticket;
+import io.quorate.engine.node.membership.ExistingCluster;
+import io.quorate.engine.state.model.Member;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The JSON form of statuses, origins and tickets. Numbers are hexadecimal strings, because they
+ * have 64 bits. Unknown fields are ignored, so that later releases can add some. The {@code read}
+ * methods throw {@link IllegalArgumentException} for malformed input.
+ */
+final class AutomationJson {
+    private AutomationJson() {}
+
+    static byte[] write(PeerStatus status) {
+        return object(json -> {
+            switch (status) {
+                case PeerStatus.Waiting waiting -> {
+                    write(json.name("candidate"), waiting.candidate());
+                    json.name("empty").value(waiting.empty());
+                    number(json, "restoreId", waiting.restoreId());
+                    waiting.proposal()
+                            .ifPresent(proposal -> write(json.name("proposal"), proposal));
+                }
+                case PeerStatus.Running running -> {
+                    json.name("peerUrl").value(running.peerUrl());
+                    number(json, "memberId", running.memberId());
+                    write(json.name("cluster"), running.cluster());
+                    json.name("leader").value(running.leader());
+                    number(json, "appliedIndex", running.appliedIndex());
+                    number(json, "desiredSize", running.desiredSize());
+                    running.origin()
+                            .ifPresent(origin -> {
+                                writeFields(json.name("origin").beginObject(), origin);
+                                json.endObject();
+                            });
+                    json.name("askerRemoved").value(running.askerRemoved());
+                }
+            }
+        });
+    }
+
+    static PeerStatus readStatus(byte[] bytes) {
+        Fields json = Fields.parse(bytes);
+        if (json.has("candidate")) {
+            return new PeerStatus.Waiting(
+                    candidate(json.object("candidate")),
+                    json.get("empty", Boolean.class),
+                    json.number("restoreId"),
+                    json.optional("proposal").map(AutomationJson::formation));
+        }
+        return new PeerStatus.Running(
+                json.string("peerUrl"),
+                json.number("memberId"),
+                cluster(json.object("cluster")),
+                json.get("leader", Boolean.class),
+                json.number("appliedIndex"),
+                (int) json.number("desiredSize"),
+                json.optional("origin").map(AutomationJson::origin),
+                json.get("askerRemoved", Boolean.class));
+    }
+
+    static byte[] write(Origin origin) {
+        return object(json -> writeFields(json, origin));
+    }
+
+    static Origin readOrigin(byte[] bytes) {
+        return origin(Fields.parse(bytes));
+    }
+
+    static byte[] write(Ticket ticket) {
+        return object(json -> {
+            number(json, "nonce", ticket.nonce());
+            strings(json, "proposedUrls", ticket.proposedUrls());
+        });
+    }
+
+    static Ticket readTicket(byte[] bytes) {
+        Fields json = Fields.parse(bytes);
+        return new Ticket(json.number("nonce"), json.strings("proposedUrls"));
+    }
+
+    private static void writeFields(JsonWriter json, Origin origin) {
+        switch (origin) {
+            case Origin.Founded(Formation formation) -> write(json.name("founded"), formation);
+            case Origin.Joined(ExistingCluster cluster, long restoreId) -> {
+                write(json.name("joined"), cluster);
+                number(json, "restoreId", restoreId);
+            }
+        }
+    }
+
+    private static Origin origin(Fields json) {
+        return json.has("founded")
+                ? new Origin.Founded(formation(json.object("founded")))
+                : new Origin.Joined(cluster(json.object("joined")), json.number("restoreId"));
+    }
+
+    private static void write(JsonWriter json, Formation formation) {
+        json.beginObject().name("founders").beginArray();
+        formation.founders().forEach(founder -> write(json, founder));
+        json.endArray();
+        formation
+                .restorePoint()
+                .ifPresent(point -> {
+                    number(json.name("restorePoint").beginObject(), "restoreId", point.restoreId());
+                    json.name("history").value(point.history());
+                    number(json, "index", point.index());
+                    number(json, "revisionBump", point.revisionBump());
+                    json.endObject();
+                });
+        json.endObject();
+    }
+
+    private static Formation formation(Fields json) {
+        return new Formation(
+                json.objects("founders", AutomationJson::candidate),
+                json.optional("restorePoint")
+                        .map(point ->
+                                new RestorePoint(
+                                        point.number("restoreId"),
+                                        point.string("history"),
+                                        point.number("index"),
+                                        point.number("revisionBump"))));
+    }
+
+    private static void write(JsonWriter json, Candidate candidate) {
+        json.beginObject().name("name").value(candidate.name());
+        json.name("peerUrl").value(candidate.peerUrl());
+        number(json, "nonce", candidate.nonce());
+        json.endObject();
+    }
+
+    private static Candidate candidate(Fields json) {
+        return new Candidate(json.string("name"), json.string("peerUrl"), json.number("nonce"));
+    }
+
+    private static void write(JsonWriter json, ExistingCluster cluster) {
+        number(json.beginObject(), "id", cluster.clusterId());
+        json.name("members").beginArray();
+        for (Member member : cluster.members()) {
+            number(json.beginObject(), "id", member.id());
+            json.name("name").value(member.name());
+            strings(json, "peerUrls", member.peerUrls());
+            strings(json, "clientUrls", member.clientUrls());
+            json.name("learner").value(member.learner()).endObject();
+        }
+        json.endArray().endObject();
+    }
+
+    private static ExistingCluster cluster(Fields json) {
+        return new ExistingCluster(
+                json.number("id"),
+                json.objects(
+                        "members",
+                        member ->
+                                new Member(
+                                        member.number("id"),
+                                        member.string("name"),
+                                        member.strings("peerUrls"),
+                                        member.strings("clientUrls"),
+                                        member.get("learner", Boolean.class))));
+    }
+
+    private static byte[] object(Consumer<JsonWriter> fields) {
+        JsonWriter json = JsonWriter.plain().beginObject();
+        fields.accept(json);
+        return json.endObject().toString().getBytes(UTF_8);
+    }
+
+    private static void number(JsonWriter json, String name, long value) {
+        json.name(name).value(Long.toHexString(value));
+    }
+
+    private static void strings(JsonWriter json, String name, List<String> values) {
+        json.name(name).beginArray();
+        values.forEach(json::value);
+        json.endArray();
+    }
+
+    /** A parsed object. */
+    private record Fields(Map<?, ?> values) {
+        static Fields parse(byte[] bytes) {
+            return of(JsonReader.parse(new String(bytes, UTF_8)));
+        }
+
+        private static Fields of(@Nullable Object value) {
+            return new Fields(cast(value, Map.class, "object"));
+        }
+
+        private static <T> T cast(@Nullable Object value, Class<T> type, String name) {
+            if (value != null && type.isInstance(value)) return type.cast(value);
+            throw new IllegalArgumentException("missing or invalid " + name);
+        }
+
+        boolean has(String name) {
+            return values.containsKey(name);
+        }
+
+        <T> T get(String name, Class<T> type) {
+            return cast(values.get(name), type, name);
+        }
+
+        String string(String name) {
+            return get(name, String.class);
+        }
+
+        long number(String name) {
+            return Long.parseUnsignedLong(string(name), 16);
+        }
+
+        Fields object(String name) {
+            return of(values.get(name));
+        }
+
+        Optional<Fields> optional(String name) {
+            return has(name) ? Optional.of(object(name)) : Optional.empty();
+        }
+
+        List<String> strings(String name) {
+            List<?> elements = get(name, List.class);
+            return elements.stream().map(value -> cast(value, String.class, name)).toList();
+        }
+
+        <T> List<T> objects(String name, Function<Fields, T> reader) {
+            List<?> elements = get(name, List.class);
+            return elements.stream().map(Fields::of).map(reader).toList();
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package io.quorate.engine.server.automation;
+
+import static java.lang.System.Logger.Level.WARNING;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.LogFields;
+import io.quorate.engine.node.automation.Origin;
+import io.quorate.engine.node.automation.Volume;
+import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.server.storage.StagedDataDirectory;
+import io.quorate.spi.storage.StorageException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A data directory with automatic membership. Not thread-safe.
+ *
+ * <pre>
+ * member/origin               the {@link Origin}, in JSON
+ * member/corrupt              the error with which the member has last stopped, if it was corruption
+ * membership/ticket           the {@link Ticket}, in JSON
+ * membership/staging/member/  the next member, until it is renamed into place
+ * membership/corrupt-N/       data that was set aside, and is never deleted
+ * membership/superseded-N/    the same
+ * membership/removed/         the data of the member that was removed last
+ * </pre>
+ */
+public final class FileVolume implements Volume {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    private static final String ORIGIN_FILE_NAME = "origin";
+
+    private final MemberLayout layout;
+    private final Path directory;
+    private final Path ticketFile;
+    private final Path corruptionFile;
+
+    private interface Change {
+        void run() throws IOException;
+    }
+
+    /** Opens nothing. The layout must not have a separate WAL directory. */
+    public FileVolume(MemberLayout layout) {
+        this.layout = layout;
+        this.directory = layout.dataDir().resolve(DataDirectory.AUTOMATION_DIR_NAME);
+        this.ticketFile = directory.resolve("ticket");
+        this.corruptionFile = layout.memberDir().resolve("corrupt");
+    }
+
+    /** Returns the data directory in which the next member is prepared. */
+    Path stagingDir() {
+        return directory.resolve("staging");
+    }
+
+    @Override
+    public boolean hasData() {
+        return !DataDirectory.listNames(layout.memberDir()).isEmpty()
+                || StagedDataDirectory.isIncomplete(layout.dataDir());
+    }
+
+    /**
+     * Checks for corruption that opening the stores would not reveal.
+     *
+     * @throws StorageException.CorruptionException if there is any
+     */
+    public void checkIntegrity() {
+        Path originFile = layout.memberDir().resolve(ORIGIN_FILE_NAME);
+        if (Files.exists(corruptionFile)) {
+            throw corruption(
+                    "the member has stopped because of the error in %s; delete that file and restart to try the data again"
+                            .formatted(corruptionFile));
+        }
+        boolean hasOrigin = origin().isPresent();
+        if (!hasOrigin && Files.exists(originFile)) throw corruption(originFile + " is corrupt");
+        // Only a member that has never run may start without stores.
+        boolean mayBeEmpty = hasOrigin && !Files.exists(layout.memberDir().resolve("identity"));
+        if (layout.isEmpty()
+                && !mayBeEmpty
+                && !StagedDataDirectory.isIncomplete(layout.dataDir())) {
+            throw corruption("the log and the state store are missing from " + layout.memberDir());
+        }
+    }
+
+    private static StorageException corruption(String message) {
+        return new StorageException.CorruptionException(message, null);
+    }
+
+    /** Makes {@link #checkIntegrity} fail from now on. */
+    public void markCorrupt(Throwable cause) {
+        change(() -> DurableFiles.write(corruptionFile, (cause + "\n").getBytes(UTF_8)));
+    }
+
+    @Override
+    public Optional<Origin> origin() {
+        return read(layout.memberDir().resolve(ORIGIN_FILE_NAME), AutomationJson::readOrigin);
+    }
+
+    @Override
+    public Optional<Ticket> ticket() {
+        return read(ticketFile, AutomationJson::readTicket);
+    }
+
+    /** Returns empty if the file is missing or malformed. */
+    private static <T> Optional<T> read(Path file, Function<byte[], T> parser) {
+        try {
+            return Optional.of(parser.apply(Files.readAllBytes(file)));
+        } catch (NoSuchFileException | IllegalArgumentException e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            throw StorageException.of("cannot read " + file, e);
+        }
+    }
+
+    @Override
+    public void saveTicket(Ticket ticket) {
+        change(() -> {
+            DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
+            DurableFiles.write(ticketFile, AutomationJson.write(ticket));
+        });
+    }
+
+    @Override
+    public void deleteTicket() {
+        change(() -> {
+            if (Files.deleteIfExists(ticketFile)) DurableFiles.syncDirectory(directory);
+            DurableFiles.deleteTree(stagingDir());
+        });
+    }
+
+    @Override
+    public void setAside(Obsolescence reason) {
+        String name = reason.name().toLowerCase(Locale.ROOT);
+        Path target = reason == Obsolescence.REMOVED ? directory.resolve(name) : unusedPath(name);
+        change(() -> {
+            DurableFiles.deleteTree(target);
+            Files.move(layout.memberDir(), target, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.syncDirectory(directory);
+            DurableFiles.syncDirectory(layout.dataDir());
+        });
+        LOG.log(
+                WARNING,
+                "moved the previous member's data aside; delete it when you no longer need it",
+                LogFields.of("reason", name, "path", target));
+    }
+
+    private Path unusedPath(String prefix) {
+        for (int number = 1; ; number++) {
+            Path path = directory.resolve(prefix + "-" + number);
+            if (!Files.exists(path)) return path;
+        }
+    }
+
+    @Override
+    public void create(Origin origin) {
+        Path staged = stagingDir().resolve("member");
+        change(() -> {
+            if (!(origin instanceof Origin.Founded && origin.restoreId() > 0)) {
+                DurableFiles.deleteTree(stagingDir());
+                DurableFiles.createDirectories(staged, DataDirectory.OWNER_ONLY);
+            }
+            DurableFiles.write(staged.resolve(ORIGIN_FILE_NAME), AutomationJson.write(origin));
+            Files.move(staged, layout.memberDir(), StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.syncDirectory(layout.dataDir());
+        });
+    }
+
+    private void change(Change change) {
+        try {
+            change.run();
+        } catch (IOException e) {
+            throw StorageException.of("cannot write to the data directory " + layout.dataDir(), e);
+        }
+    }
+}

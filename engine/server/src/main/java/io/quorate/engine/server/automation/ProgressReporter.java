@@ -1,0 +1,69 @@
+package io.quorate.engine.server.automation;
+
+import static java.lang.System.Logger.Level.INFO;
+import static java.lang.System.Logger.Level.WARNING;
+
+import io.quorate.api.common.LogFields;
+import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.automation.Activity;
+import io.quorate.engine.node.automation.Activity.Progress;
+
+import java.time.Duration;
+
+/**
+ * Publishes the progress of automatic membership in the log and in metrics. One thread reports, and
+ * any may read.
+ */
+public final class ProgressReporter {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    /** A wait that lasts this long is logged again, as a warning. */
+    private static final Duration REMINDER_INTERVAL = Duration.ofSeconds(30);
+
+    private volatile Progress current = Activity.STARTING.because("reading the configuration");
+    private volatile int desiredSize;
+    private long loggedAtNanos;
+
+    /** Returns the latest report. */
+    public Progress current() {
+        return current;
+    }
+
+    /** Records the desired size; 0 if it is unknown. */
+    public void setDesiredSize(int size) {
+        desiredSize = size;
+    }
+
+    /** Records progress, and logs it if it is new or overdue. */
+    public void report(Progress progress) {
+        long now = System.nanoTime();
+        boolean repeated = progress.equals(current);
+        boolean overdue =
+                progress.activity() != Activity.STABLE
+                        && now - loggedAtNanos >= REMINDER_INTERVAL.toNanos();
+        if (repeated && !overdue) return;
+        current = progress;
+        loggedAtNanos = now;
+        LOG.log(
+                repeated ? WARNING : INFO,
+                "automatic membership: " + progress.description(),
+                LogFields.of("activity", progress.activity().label()));
+    }
+
+    /** Adds the gauges to a registry. */
+    public void register(MetricRegistry metrics) {
+        for (Activity activity : Activity.values()) {
+            metrics.gauge(
+                    "quorate_membership_activity",
+                    "What automatic membership is doing or waiting for. 1 for the current activity,"
+                            + " 0 for the others.",
+                    () -> current.activity() == activity ? 1 : 0,
+                    "activity",
+                    activity.label());
+        }
+        metrics.gauge(
+                "quorate_membership_desired_size",
+                "The desired number of voting members, or 0 if it cannot be read.",
+                () -> desiredSize);
+    }
+}

@@ -1,0 +1,195 @@
+package io.quorate.engine.server.automation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.helidon.http.HeaderNames;
+import io.helidon.http.Status;
+import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
+import io.quorate.api.common.LogFields;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.client.HttpClient;
+import io.quorate.api.http.client.Request;
+import io.quorate.api.http.client.Response;
+import io.quorate.api.http.client.TlsLayer;
+import io.quorate.api.http.server.filter.PlainResponses;
+import io.quorate.api.tls.TlsContexts;
+import io.quorate.engine.node.automation.PeerStatus;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Serves and fetches {@code GET /quorate/membership} on the peer URLs. Thread-safe.
+ *
+ * <p>A request changes nothing, so only responses need to be trusted. Peer TLS authenticates them.
+ * With a shared secret, a response also carries an HMAC-SHA256 of the request's random challenge
+ * and the body. The body names its peer URL, so it can be neither replayed nor relayed.
+ */
+public final class StatusExchange implements AutoCloseable {
+    private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
+
+    private static final String PATH = "/quorate/membership";
+    private static final String ASKER_HEADER = "X-Quorate-Member-ID";
+    private static final String CHALLENGE_HEADER = "X-Quorate-Challenge";
+    private static final String SIGNATURE_HEADER = "X-Quorate-Signature";
+    private static final String ALGORITHM = "HmacSHA256";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
+    private final Optional<SecretKeySpec> secret;
+    private final HttpClient client;
+
+    /** The unfinished requests by URL. A DNS lookup can outlast any timeout. */
+    private final Map<String, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
+
+    /** The last logged error by URL. */
+    private final Map<String, String> errors = new ConcurrentHashMap<>();
+
+    /** Creates an exchange. The secret, if any, must not be empty. */
+    public StatusExchange(Optional<TlsContexts> tls, Optional<byte[]> secret) {
+        this.secret = secret.map(bytes -> new SecretKeySpec(bytes, ALGORITHM));
+        TlsLayer layer =
+                tls.map(TlsContexts::clientSocketFactory)
+                        .map(TlsLayer::of)
+                        .orElse(TlsLayer.DEFAULT);
+        this.client = new HttpClient(layer, TIMEOUT, 1);
+    }
+
+    /**
+     * Returns the endpoint.
+     *
+     * @param statusForAsker returns this process's status for a member ID, if it has one
+     */
+    public HttpService endpoint(LongFunction<Optional<PeerStatus>> statusForAsker) {
+        return rules ->
+                rules.get(PATH, (request, response) -> respond(request, response, statusForAsker));
+    }
+
+    private void respond(
+            ServerRequest request,
+            ServerResponse response,
+            LongFunction<Optional<PeerStatus>> statusForAsker) {
+        String asker = header(request, ASKER_HEADER);
+        long askerId = asker.matches("[0-9a-f]{1,16}") ? Long.parseUnsignedLong(asker, 16) : 0;
+        Optional<byte[]> body = statusForAsker.apply(askerId).map(AutomationJson::write);
+        if (body.isEmpty()) {
+            PlainResponses.sendError(request, response, Status.SERVICE_UNAVAILABLE_503, "starting");
+            return;
+        }
+        String signature = sign(asker, header(request, CHALLENGE_HEADER), body.get());
+        if (!signature.isEmpty()) response.header(SIGNATURE_HEADER, signature);
+        response.header(PlainResponses.APPLICATION_JSON).send(body.get());
+    }
+
+    private static String header(ServerRequest request, String name) {
+        return request.headers().first(HeaderNames.create(name)).orElse("");
+    }
+
+    /** Returns the signature of a response, or an empty string if there is no secret. */
+    private String sign(String asker, String challenge, byte[] body) {
+        if (secret.isEmpty()) return "";
+        try {
+            Mac mac = Mac.getInstance(ALGORITHM);
+            mac.init(secret.get());
+            mac.update((asker + "\n" + challenge + "\n").getBytes(UTF_8));
+            return HexFormat.of().formatHex(mac.doFinal(body));
+        } catch (GeneralSecurityException e) {
+            throw new AssertionError("every Java platform has " + ALGORITHM, e);
+        }
+    }
+
+    /**
+     * Asks peers in parallel, and returns the authentic responses by URL. Blocks for at most three
+     * seconds.
+     *
+     * @param desiredUrls the peers whose failures are logged
+     */
+    public Map<String, PeerStatus> ask(List<String> urls, List<String> desiredUrls, long askerId) {
+        Map<String, CompletableFuture<Optional<PeerStatus>>> requests = new HashMap<>();
+        inFlight.values().removeIf(CompletableFuture::isDone);
+        errors.keySet().retainAll(desiredUrls);
+        for (String url : urls) {
+            if (inFlight.containsKey(url)) continue;
+            var request =
+                    CompletableFuture.supplyAsync(
+                            () -> tryFetch(url, askerId, desiredUrls.contains(url)),
+                            Thread.ofVirtual().name("membership-status")::start);
+            inFlight.put(url, request);
+            requests.put(
+                    url,
+                    request.copy()
+                            .completeOnTimeout(
+                                    Optional.empty(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+        }
+        Map<String, PeerStatus> statuses = new HashMap<>();
+        requests.forEach(
+                (url, request) -> request.join().ifPresent(status -> statuses.put(url, status)));
+        return statuses;
+    }
+
+    private Optional<PeerStatus> tryFetch(String url, long askerId, boolean logFailure) {
+        try {
+            PeerStatus status = fetch(url, Long.toHexString(askerId));
+            errors.remove(url);
+            return Optional.of(status);
+        } catch (IOException | RuntimeException e) {
+            String error = e.toString();
+            if (logFailure && !error.equals(errors.put(url, error))) {
+                LOG.log(
+                        System.Logger.Level.INFO,
+                        "no membership status from peer",
+                        LogFields.of("peer-url", url, "error", error));
+            }
+            return Optional.empty();
+        }
+    }
+
+    private PeerStatus fetch(String url, String asker) throws IOException {
+        String challenge = UUID.randomUUID().toString();
+        Response response =
+                client.send(
+                        MemberUrl.parse(url),
+                        Request.of("GET", PATH, TIMEOUT)
+                                .withHeader(ASKER_HEADER, asker)
+                                .withHeader(CHALLENGE_HEADER, challenge)
+                                .withMaxResponseBytes(MAX_RESPONSE_BYTES));
+        if (response.status() != 200) {
+            throw new IOException(
+                    "status %d; the peer is starting, or does not use automatic membership"
+                            .formatted(response.status()));
+        }
+        byte[] expected = sign(asker, challenge, response.body()).getBytes(UTF_8);
+        byte[] actual = response.header(SIGNATURE_HEADER).orElse("").getBytes(UTF_8);
+        if (secret.isPresent() && !MessageDigest.isEqual(expected, actual)) {
+            throw new IOException(
+                    "wrong signature; give all members the same --membership-secret-file");
+        }
+        PeerStatus status = AutomationJson.readStatus(response.body());
+        if (status.peerUrl().equals(url)) return status;
+        throw new IOException(
+                "the peer calls itself %s; check its name".formatted(status.peerUrl()));
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}
