@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /** A kube-apiserver process and a client for it. Thread-safe. */
-final class KubeApiServer implements AutoCloseable {
+public final class KubeApiServer implements AutoCloseable {
     static final String CONFIG_MAPS_PATH = "/api/v1/namespaces/default/configmaps";
 
     private final String token = UUID.randomUUID().toString();
@@ -40,8 +40,8 @@ final class KubeApiServer implements AutoCloseable {
      * @param retried whether an earlier attempt failed, in which case it may still have been
      *     applied
      */
-    record Response(int status, String body, boolean retried) {
-        Object json() {
+    public record Response(int status, String body, boolean retried) {
+        public Object json() {
             return JsonReader.parse(body);
         }
     }
@@ -67,7 +67,7 @@ final class KubeApiServer implements AutoCloseable {
      *
      * @param certificates must have issued a certificate named "apiserver"
      */
-    KubeApiServer(Path executable, Path directory, Certificates certificates, String endpoints)
+    public KubeApiServer(Path executable, Path directory, Certificates certificates, String endpoints)
             throws Exception {
         Path tokenFile =
                 Files.writeString(
@@ -111,17 +111,33 @@ final class KubeApiServer implements AutoCloseable {
         return node;
     }
 
-    void awaitReady() {
+    /** Returns a kubeconfig for an administrator. */
+    public String kubeconfig(Certificates certificates) {
+        return """
+        apiVersion: v1
+        kind: Config
+        current-context: test
+        contexts: [{name: test, context: {cluster: test, user: test}}]
+        clusters: [{name: test, cluster: {server: "https://127.0.0.1:%d", certificate-authority: "%s"}}]
+        users: [{name: test, user: {token: "%s"}}]
+        """
+                .formatted(port, certificates.ca(), token);
+    }
+
+    public void awaitReady() {
         for (String path : List.of("/readyz", "/api/v1/namespaces/default")) {
             Cluster.await(
                     () -> sendWithRetry("GET", path, "").status() == 200, () -> "; see " + logFile);
         }
     }
 
-    /** Sends a request, retrying on connection errors and on status 429 or above. */
-    Response sendWithRetry(String method, String path, String body) {
+    /** Sends a request, retrying on connection errors and on status 429 or above. The body is JSON, and for PATCH a JSON merge patch. */
+    public Response sendWithRetry(String method, String path, String body) {
+        String type = method.equals("PATCH") ? "application/merge-patch+json" : "application/json";
         HttpRequest request =
-                newRequest(path).method(method, BodyPublishers.ofString(body)).build();
+                HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
+                .header("Authorization", "Bearer " + token)
+                .header("Content-Type", type).method(method, BodyPublishers.ofString(body)).build();
         List<Response> responses = new ArrayList<>();
         Cluster.await(
                 () -> {
@@ -184,12 +200,6 @@ final class KubeApiServer implements AutoCloseable {
                         "");
         assertEquals(200, response.status(), response.body());
         return response.body().lines().map(JsonReader::parse).toList();
-    }
-
-    private HttpRequest.Builder newRequest(String path) {
-        return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
-                .header("Authorization", "Bearer " + token)
-                .header("Content-Type", "application/json");
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.quorate.e2e.cluster;
 
 import io.quorate.api.dns.testing.FakeNameServer;
 import io.quorate.api.dns.testing.FakeNameServer.Service;
+import io.quorate.e2e.framework.NamespaceNetwork;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -109,6 +109,21 @@ public final class Binaries {
         return installed("kubernetes.storage", "kubernetes-0.37.4/storage");
     }
 
+    /** Returns Helm. */
+    public static Path helm() {
+        return installed("helm", "helm-4.2.0/bin/helm");
+    }
+
+    /** Returns the API server on which the Helm chart is installed. */
+    public static Path kubeApiServer() {
+        return installed("kubernetes.apiserver", "kubernetes-1.34.3/bin/kube-apiserver");
+    }
+
+    /** Returns the controller manager for that API server. */
+    public static Path kubeControllerManager() {
+        return installed("kubernetes.controllers", "kubernetes-1.34.3/bin/kube-controller-manager");
+    }
+
     /** Returns the Go clients of the differential fault test. */
     public static Path faultWorkload() {
         return installed("fault.workload", "workload-3.7.3/workload");

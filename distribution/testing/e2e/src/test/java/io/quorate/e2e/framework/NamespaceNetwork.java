@@ -1,40 +1,51 @@
-package io.quorate.e2e.cluster;
+package io.quorate.e2e.framework;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.e2e.framework.Exec;
-import io.quorate.e2e.framework.Processes;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
 /**
  * An isolated network of hosts, built from Linux network namespaces on a bridge. Each host has its
- * own addresses and ports. The network lives in a user namespace, so it needs no root privileges
- * and leaves no state on the machine. Not thread-safe.
+ * own addresses and ports. The network leaves no state on the machine. Thread-safe.
  */
-final class NamespaceNetwork implements AutoCloseable {
+public final class NamespaceNetwork implements AutoCloseable {
     /** The name server in every host's {@code /etc/resolv.conf}. */
-    static final String NAME_SERVER = "10.0.1.53";
+    public static final String NAME_SERVER = "10.0.1.53";
 
     private static final String EXTEND_PATH = "PATH=$PATH:/usr/sbin:/sbin; ";
-    private static final String UNSHARE = "unshare --map-root-user --net --mount";
 
     /** A command that holds its namespaces until it is killed or the test JVM exits. */
     private static final String HOLD_NAMESPACES = " sh -c 'echo ready; exec cat'";
 
-    private final List<Process> processes = new ArrayList<>();
+    private final List<Process> processes = new CopyOnWriteArrayList<>();
     private final Path directory;
+    private final boolean inUserNamespace;
     private final Host bridgeHost;
 
-    /** Creates the network, or skips the test if the system does not permit it. */
-    NamespaceNetwork(Path directory) throws IOException {
+    /**
+     * Creates the network in a user namespace, which needs no privileges but has only the user root.
+     * Skips the test if the system does not permit it.
+     */
+    public NamespaceNetwork(Path directory) throws IOException {
+        this(directory, true);
+    }
+
+    /** Creates a network whose processes can switch users. Skips the test unless it runs as root. */
+    public static NamespaceNetwork withAllUsers(Path directory) throws IOException {
+        return new NamespaceNetwork(directory, false);
+    }
+
+    private NamespaceNetwork(Path directory, boolean inUserNamespace) throws IOException {
         this.directory = directory;
+        this.inUserNamespace = inUserNamespace;
+        String unshare = "unshare --net --mount" + (inUserNamespace ? " --map-root-user" : "");
         Path resolvConf =
                 Files.writeString(
                         directory.resolve("resolv.conf"), "nameserver " + NAME_SERVER + "\n");
@@ -46,20 +57,20 @@ final class NamespaceNetwork implements AutoCloseable {
         Exec.Result probe =
                 Exec.run(
                         shellCommand(
-                                UNSHARE + " sh -ec '" + setUpCommands + "; ip link add type veth'"),
+                                unshare + " sh -ec '" + setUpCommands + "; ip link add type veth'"),
                         Map.of(),
                         "");
         assumeTrue(probe.exitCode() == 0, "network namespaces are unavailable: " + probe.stderr());
-        bridgeHost = new Host(start(UNSHARE + HOLD_NAMESPACES).pid());
+        bridgeHost = new Host(start(unshare + HOLD_NAMESPACES));
         bridgeHost.run(setUpCommands);
     }
 
-    /** Adds a host with an address in 10.0.1.0/24. */
-    Host addHost(String address) throws IOException {
-        Host host = new Host(bridgeHost.start("unshare --net" + HOLD_NAMESPACES).pid());
+    /** Adds a host with an address in 10.0.1.0/24. All hosts share one mount namespace. */
+    public Host addHost(String address) throws IOException {
+        Host host = new Host(bridgeHost.start("unshare --net" + HOLD_NAMESPACES));
         bridgeHost.run(
                 "ip link add name to%d up master switch type veth peer name eth0 netns %<d"
-                        .formatted(host.pid));
+                        .formatted(host.holder.pid()));
         host.run(
                 "ip address add "
                         + address
@@ -68,31 +79,31 @@ final class NamespaceNetwork implements AutoCloseable {
     }
 
     /** One host, represented by the namespaces of a process. */
-    final class Host {
-        private final long pid;
+    public final class Host implements AutoCloseable {
+        private final Process holder;
         private final String nsenterPrefix;
 
-        private Host(long pid) {
-            this.pid = pid;
+        private Host(Process holder) {
+            this.holder = holder;
             this.nsenterPrefix =
-                    "nsenter --target " + pid + " --user --net --mount --preserve-credentials ";
+                    "nsenter --target " + holder.pid() + " --net --mount " + (inUserNamespace ? "--user --preserve-credentials " : "");
         }
 
         /**
          * Runs shell commands on this host, asserts that they succeed, and returns their output.
          */
-        String run(String commands) {
+        public String run(String commands) {
             Exec.Result result = tryRun(commands);
             assertEquals(0, result.exitCode(), () -> commands + ": " + result.stderr());
             return result.stdout();
         }
 
-        Exec.Result tryRun(String commands) {
+        public Exec.Result tryRun(String commands) {
             return Exec.run(shellCommand(nsenterPrefix + "sh -e"), Map.of(), commands);
         }
 
         /** Starts a command on this host and waits for its first line, {@code ready}. */
-        Process start(String command) throws IOException {
+        public Process start(String command) throws IOException {
             return NamespaceNetwork.this.start(nsenterPrefix + command);
         }
 
@@ -100,11 +111,22 @@ final class NamespaceNetwork implements AutoCloseable {
          * Returns an executable script that runs a command on this host with the script's arguments
          * appended.
          */
-        Path wrapperScript(String command) throws IOException {
+        public Path wrapperScript(String command) throws IOException {
             Path script = Files.createTempFile(directory, "program", "");
             Files.writeString(script, "#!/bin/sh\nexec " + nsenterPrefix + command + " \"$@\"\n");
             if (!script.toFile().setExecutable(true)) throw new IOException("cannot run " + script);
             return script;
+        }
+
+        /** Returns a command line that runs a program on this host. */
+        public List<String> commandLine(List<String> program) {
+            return Stream.concat(Stream.of(nsenterPrefix.split(" ")), program.stream()).toList();
+        }
+
+        /** Takes the host off the network, once its processes have exited. */
+        @Override
+        public void close() {
+            Processes.kill(holder);
         }
     }
 

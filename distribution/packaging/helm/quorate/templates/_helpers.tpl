@@ -1,0 +1,35 @@
+{{/* The names of the resources and pods are the same as in Bitnami's chart, so that its volumes can be taken over. */}}
+{{- define "quorate.name" -}}
+{{ .Values.fullnameOverride | default (contains "etcd" .Release.Name | ternary .Release.Name (print .Release.Name "-etcd")) }}
+{{- end }}
+
+{{- define "quorate.labels" -}}
+app.kubernetes.io/name: quorate
+app.kubernetes.io/instance: {{ include "quorate.name" . }}
+{{- end }}
+
+{{/* The DNS domain of the pods. */}}
+{{- define "quorate.domain" -}}
+{{ include "quorate.name" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* The names of the Secrets with the certificates. They are empty if TLS is disabled. */}}
+{{- define "quorate.clientTlsSecret" -}}
+{{ if .Values.tls.client.issuerRef }}{{ include "quorate.name" . }}-client-tls{{ else }}{{ .Values.tls.client.existingSecret }}{{ end }}
+{{- end }}
+
+{{- define "quorate.peerTlsSecret" -}}
+{{ if .Values.tls.peer.issuerRef }}{{ include "quorate.name" . }}-peer-tls{{ else }}{{ .Values.tls.peer.existingSecret }}{{ end }}
+{{- end }}
+
+{{- define "quorate.clientScheme" -}}
+http{{ if include "quorate.clientTlsSecret" . }}s{{ end }}
+{{- end }}
+
+{{- define "quorate.peerScheme" -}}
+http{{ if include "quorate.peerTlsSecret" . }}s{{ end }}
+{{- end }}
+
+{{- define "quorate.peerUrlFlag" -}}
+--discovery-setting=auto.peer-url={{ include "quorate.peerScheme" . }}://{{ include "quorate.name" . }}-{ordinal}.{{ include "quorate.domain" . }}:2380
+{{- end }}
