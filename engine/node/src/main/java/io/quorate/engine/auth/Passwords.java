@@ -32,7 +32,7 @@ public final class Passwords {
     public static final int MAX_COST = 31;
 
     /** bcrypt ignores bytes beyond this length. */
-    private static final int MAX_PASSWORD_BYTES = 72;
+    public static final int MAX_PASSWORD_BYTES = 72;
 
     private static final int MAX_WAITING_CALLERS = 1024;
 

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -61,7 +62,8 @@ public final class EtcdServer implements Server {
 
     /**
      * Starts a member. Returns once its node is running and its listeners are bound. Client
-     * requests are served when {@link #ready} completes, which requires a quorum.
+     * requests are served when {@link #ready} completes, which requires a quorum. With {@code
+     * --root-password-file}, authentication is enabled by then.
      *
      * @throws ConfigException if the configuration is invalid or does not match the host or the
      *     data directory; nothing has been modified
@@ -87,12 +89,14 @@ public final class EtcdServer implements Server {
         MemoryBudget memory = MemoryBudget.ofMemberHeap(Runtime.getRuntime().maxMemory());
         StartException.runWrappingConfigErrors(
                 () -> ResourceLimits.check(config, memory.heapBytes()));
+        Optional<RootAccount> root =
+                StartException.wrapConfigErrors(() -> RootAccount.read(config));
         MemberLayout layout = MemberLayout.of(config);
         try (var _ = StartException.wrapConfigErrors(() -> MemberLock.await(layout))) {
             EtcdServer server = new Startup(config, memory, managed).run();
             server.node
                     .ready()
-                    .whenComplete((_, failure) -> server.onNodeReady(failure, beforeServing));
+                    .whenComplete((_, failure) -> server.onNodeReady(failure, root, beforeServing));
             // Registered last, because the node can learn of its removal before the listeners are
             // bound.
             server.lifecycle.whenRemoved(
@@ -146,16 +150,22 @@ public final class EtcdServer implements Server {
     }
 
     /** Called once on a node thread, which must not be blocked. */
-    private void onNodeReady(@Nullable Throwable failure, Consumer<Node> beforeServing) {
+    private void onNodeReady(
+            @Nullable Throwable failure, Optional<RootAccount> root, Consumer<Node> beforeServing) {
         if (failure != null) {
             lifecycle.ready().completeExceptionally(failure);
             return;
         }
-        Thread.ofPlatform().name("serve-clients").start(() -> serveClients(beforeServing));
+        Thread.ofPlatform().name("serve-clients").start(() -> serveClients(root, beforeServing));
     }
 
-    private void serveClients(Consumer<Node> beforeServing) {
+    private void serveClients(Optional<RootAccount> root, Consumer<Node> beforeServing) {
+        BooleanSupplier stopped = () -> lifecycle.isClosing() || lifecycle.terminated().isDone();
         try {
+            if (root.isPresent()
+                    && !root.get().enableAuth(node.auth()::state, node.kv()::propose, stopped)) {
+                return;
+            }
             beforeServing.accept(node);
         } catch (RuntimeException e) {
             node.fail(e);

@@ -74,6 +74,8 @@ public final class ManagedServer implements Server {
             MembershipSource source,
             Consumer<Node> beforeServing) {
         AutomationConfig.checkStorage(config, plugins);
+        // Reports a bad password file now, and not when the cluster has formed.
+        var _ = RootAccount.read(config);
         ServerTls tls = ServerTls.of(config);
         this.plugins = plugins;
         this.source = source;

@@ -87,7 +87,8 @@ class SecretRedactionTest {
                         captureOutput(Map.of(EnvironmentVariables.variableName(flag), value)));
                 assertRedacted(captureOutputForConfigFile(flag.name() + ": '" + value + "'\n"));
             }
-            if (flag.name().matches(".*(password|passphrase|secret).*")) {
+            // The path of a file is not a secret.
+            if (flag.name().matches(".*(password|passphrase|secret).*(?<!-file)")) {
                 assertTrue(
                         coveredFlags.contains(flag.name()),
                         flag.name() + " must be of type PASSWORD");

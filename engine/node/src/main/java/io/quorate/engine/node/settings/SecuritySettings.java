@@ -15,6 +15,7 @@ import java.util.Set;
 public final class SecuritySettings {
     static final Section SECURITY = new Section("Security");
     static final Section AUTH = new Section("Auth");
+    static final Section ROOT_ACCOUNT = new Section("Root account (Quorate)");
 
     public static final Setting<Optional<Path>> CERT_FILE =
             SECURITY.path("cert-file")
@@ -185,6 +186,15 @@ public final class SecuritySettings {
             AUTH.number("auth-token-ttl", SettingType.UNSIGNED, 300)
                     .map(Duration::ofSeconds)
                     .help("Idle time after which a simple token expires, in seconds.");
+
+    public static final Setting<Optional<Path>> ROOT_PASSWORD_FILE =
+            ROOT_ACCOUNT.path("root-password-file")
+                    .help(
+                            "Path of a file with the initial password of the user root. If"
+                                    + " authentication is disabled, the member enables it before"
+                                    + " it serves clients.",
+                            "One trailing newline is dropped. The password of an existing user"
+                                    + " is never changed.");
 
     /** A setting that, as in etcd, exists only in the configuration file. Its name is its key. */
     public static final Setting<Boolean> CLIENT_SKIP_SAN_VERIFICATION =

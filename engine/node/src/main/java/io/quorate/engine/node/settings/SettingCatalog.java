@@ -22,6 +22,7 @@ public final class SettingCatalog {
                     FeatureSettings.UNSAFE,
                     LegacySettings.LEGACY,
                     PluginSettings.STORAGE,
+                    SecuritySettings.ROOT_ACCOUNT,
                     PluginSettings.EXTERNAL_AUTH,
                     PluginSettings.ADMISSION,
                     BackupSettings.BACKUP,

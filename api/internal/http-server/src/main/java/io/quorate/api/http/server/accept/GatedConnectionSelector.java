@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 
 /**
  * Accepts connections before the server is ready, but leaves their data in the socket until then.
@@ -59,7 +60,10 @@ public final class GatedConnectionSelector implements ServerConnectionSelector {
 
     @Override
     public ServerConnection connection(ConnectionContext context) {
-        return ready.isDone() ? delegate.connection(context) : new GatedConnection(context);
+        // A server that failed before it was ready may not have enabled authentication yet.
+        return ready.state() == Future.State.SUCCESS
+                ? delegate.connection(context)
+                : new GatedConnection(context);
     }
 
     private final class GatedConnection implements ServerConnection {
