@@ -1,5 +1,9 @@
-# A three-member cluster on one machine: docker compose -f compose.yml up -d
-# Clients reach it at 127.0.0.1:12379, 127.0.0.1:22379 and 127.0.0.1:32379.
+# A three-member cluster on one machine, with automatic membership:
+#
+#   openssl rand -hex 32 >membership.secret
+#   docker compose -f compose.yml up -d
+#
+# Clients reach it at 127.0.0.1:12379, 127.0.0.1:22379 and 127.0.0.1:32379. A member that has lost its volume rejoins.
 name: etcd
 
 x-member: &member
@@ -10,33 +14,43 @@ x-member: &member
   # Only for plugins that unpack native code.
   tmpfs: ["/tmp:exec"]
   cap_drop: [ALL]
-  environment:
-    - ETCD_DATA_DIR=/etcd-data
-    - ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379
-    - ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380
-    - ETCD_INITIAL_CLUSTER=a=http://a:2380,b=http://b:2380,c=http://c:2380
+  secrets: [membership]
+  command:
+    - etcd
+    - --data-dir=/etcd-data
+    - --listen-client-urls=http://0.0.0.0:2379
+    - --listen-peer-urls=http://0.0.0.0:2380
+    - --discovery-plugin=auto
+    - --discovery-setting=auto.peer-url=http://etcd-{ordinal}:2380
+    - --discovery-setting=auto.size=3
+    - --membership-secret-file=/run/secrets/membership
   healthcheck:
     test: [CMD, etcdctl, endpoint, health]
     interval: 15s
 
 services:
-  a:
+  etcd-0:
     <<: *member
-    command: etcd --name a --advertise-client-urls http://a:2379 --initial-advertise-peer-urls http://a:2380
+    hostname: etcd-0
     ports: ["127.0.0.1:12379:2379"]
-    volumes: ["data-a:/etcd-data"]
-  b:
+    volumes: ["data-0:/etcd-data"]
+  etcd-1:
     <<: *member
-    command: etcd --name b --advertise-client-urls http://b:2379 --initial-advertise-peer-urls http://b:2380
+    hostname: etcd-1
     ports: ["127.0.0.1:22379:2379"]
-    volumes: ["data-b:/etcd-data"]
-  c:
+    volumes: ["data-1:/etcd-data"]
+  etcd-2:
     <<: *member
-    command: etcd --name c --advertise-client-urls http://c:2379 --initial-advertise-peer-urls http://c:2380
+    hostname: etcd-2
     ports: ["127.0.0.1:32379:2379"]
-    volumes: ["data-c:/etcd-data"]
+    volumes: ["data-2:/etcd-data"]
 
 volumes:
-  data-a:
-  data-b:
-  data-c:
+  data-0:
+  data-1:
+  data-2:
+
+secrets:
+  membership:
+    # The container's user, 65532, must be able to read it.
+    file: membership.secret

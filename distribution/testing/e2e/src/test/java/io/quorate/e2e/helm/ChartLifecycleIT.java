@@ -316,7 +316,7 @@ final class ChartLifecycleIT {
             String range = etcdctl(podUrl(ordinal), "get -w json --keys-only --prefix " + ClientLoad.PREFIX);
             for (Json entry : new Json(JsonReader.parse(range)).list("kvs")) {
                 String key = new String(Base64.getDecoder().decode(entry.text("key")), StandardCharsets.UTF_8);
-                stored.put(key, Long.parseLong(entry.text("mod_revision")));
+                stored.put(key, entry.number("mod_revision"));
             }
             expected.forEach((key, revision) -> {
                 if (revisions.test(revision)) assertEquals(revision, stored.get(key), key);

@@ -24,11 +24,15 @@ record Json(Object value) {
     }
 
     String text(String path) {
-        return has(path) ? at(path).value.toString() : "";
+        return switch (at(path).value) {
+            case null -> "";
+            case Number number -> Long.toString(number.longValue());
+            case Object other -> other.toString();
+        };
     }
 
-    int number(String path) {
-        return has(path) ? Integer.parseInt(text(path)) : 0;
+    long number(String path) {
+        return at(path).value instanceof Number number ? number.longValue() : 0;
     }
 
     boolean is(String path) {

@@ -76,11 +76,11 @@ final class Kubelet implements AutoCloseable {
     }
 
     /** Sends a GET request to a pod. The exit code is 0 for a successful response. */
-    Exec.Result httpGet(Json pod, int port, String path) {
+    Exec.Result httpGet(Json pod, long port, String path) {
         return httpGet(node, pod.text("status.podIP"), port, path, 30);
     }
 
-    static Exec.Result httpGet(Host from, String address, int port, String path, int seconds) {
+    static Exec.Result httpGet(Host from, String address, long port, String path, long seconds) {
         return from.tryRun(
                 "curl -sS --noproxy '*' --fail-with-body --max-time %d http://%s:%d%s"
                         .formatted(seconds, address, port, path));

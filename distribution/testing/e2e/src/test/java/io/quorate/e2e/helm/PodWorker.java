@@ -118,14 +118,14 @@ final class PodWorker implements Runnable {
         void runIfDue() {
             if (!spec.has("httpGet") || Instant.now().isBefore(due)) return;
             due = Instant.now().plusSeconds(spec.number("periodSeconds"));
-            int port =
+            long port =
                     container.spec().list("ports").stream()
                             .filter(named -> named.text("name").equals(spec.text("httpGet.port")))
                             .findFirst()
                             .orElseThrow()
                             .number("containerPort");
             String path = spec.text("httpGet.path");
-            int timeout = spec.number("timeoutSeconds");
+            long timeout = spec.number("timeoutSeconds");
             boolean success = Kubelet.httpGet(node, address, port, path, timeout).exitCode() == 0;
             hasSucceeded |= success;
             consecutiveFailures = success ? 0 : consecutiveFailures + 1;

@@ -18,18 +18,21 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Runs an unpacked image like {@code docker run --read-only}, using only Linux namespaces. Each
- * container has its own mounts, PID 1 and IP address, and the image's user, environment and working
+ * container has its own mounts, PID 1, host name and IP address, and the image's user, environment and working
  * directory. The containers share an isolated network.
  */
 final class Containers implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 180;
     private static final String START_SCRIPT =
             """
-            root=$1 hosts=$2 volume=$3 place=$4; shift 4
+            root=$1 hosts=$2 volume=$3 place=$4 secrets=$5 name=$6; shift 6
+            echo "$name" >/proc/sys/kernel/hostname
+            mkdir -p "$root/run/secrets"
             mount --bind -o ro "$root" "$root"
             mount -t proc proc "$root/proc"
             mount --rbind /dev "$root/dev"
             mount --bind -o ro "$hosts" "$root/etc/hosts"
+            mount --bind -o ro "$secrets" "$root/run/secrets"
             [ -d "$volume" ] || cp -a "$root$place" "$volume"
             mount --bind "$volume" "$root$place"
             exec "$@"
@@ -71,6 +74,12 @@ final class Containers implements AutoCloseable {
             hosts.add("10.0.0." + namespacePids.size() + " " + name);
         }
         Files.write(directory.resolve("hosts"), hosts);
+        Files.createDirectory(directory.resolve("secrets"));
+    }
+
+    /** Gives all containers a file in {@code /run/secrets}, as Compose does. */
+    void addSecret(String name, String content) throws IOException {
+        Files.writeString(directory.resolve("secrets").resolve(name), content);
     }
 
     /**
@@ -92,7 +101,7 @@ final class Containers implements AutoCloseable {
                 splitOnWhitespace(
                         "nsenter -n -t "
                                 + namespacePids.get(name)
-                                + " unshare --mount --pid --kill-child sh -ec");
+                                + " unshare --mount --uts --pid --kill-child sh -ec");
         args.addAll(
                 List.of(
                         START_SCRIPT,
@@ -100,7 +109,9 @@ final class Containers implements AutoCloseable {
                         root.toString(),
                         directory + "/hosts",
                         directory + "/" + name,
-                        mountPoint));
+                        mountPoint,
+                        directory + "/secrets",
+                        name));
         args.addAll(containerCommand(environment, command));
         Process process = new ProcessBuilder(args).redirectErrorStream(true).start();
         processes.add(process);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.common.JsonReader;
+import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Members;
 import io.quorate.e2e.framework.ReleaseArtifacts;
 
@@ -31,6 +32,9 @@ class ImageIT {
 
     /** Makes the JVM exit if its AOT cache cannot be used. */
     private static final String REQUIRE_AOT_CACHE = "QUORATE_JAVA_OPTS=-XX:AOTMode=on";
+
+    /** Prevents leader changes on a busy machine. */
+    private static final String LONG_ELECTION_TIMEOUT = "ETCD_ELECTION_TIMEOUT=5000";
 
     private static Path root;
     private static Object config;
@@ -134,10 +138,7 @@ class ImageIT {
     @Test
     @Tag("SD-36")
     @Tag("SD-69")
-    @Tag("SD-70")
-    @Tag("SD-71")
-    @Tag("SD-73")
-    void composeFileFormsClusterAndSupportsMemberReplacement() throws Exception {
+    void composeFileFormsClusterAndReplacesMemberThatLostItsVolume() throws Exception {
         Object composeFile =
                 new Load(LoadSettings.builder().build())
                         .loadFromString(
@@ -145,52 +146,80 @@ class ImageIT {
         assertEquals(
                 "quorate:" + ReleaseArtifacts.VERSION,
                 ReleaseArtifacts.valueAt(composeFile, "x-member", "image"));
+        String[] names = {"etcd-0", "etcd-1", "etcd-2"};
+        try (Containers containers = createContainers(names)) {
+            containers.addSecret(
+                    ReleaseArtifacts.stringsAt(composeFile, "x-member", "secrets").getFirst(),
+                    "0123456789abcdef".repeat(4) + "\n");
+            List<Containers.Container> running = new ArrayList<>();
+            for (String name : names) running.add(runService(containers, composeFile, name));
+            running.forEach(Containers.Container::awaitReady);
+            assertEquals("OK\n", running.getFirst().exec("etcdctl", "put", "foo", "bar"));
+            assertEquals(
+                    "foo\nbar\n",
+                    running.getLast().exec("etcdctl", "--endpoints=etcd-1:2379", "get", "foo"));
+
+            assertEquals(0, running.getLast().stop());
+            containers.removeVolume("etcd-2");
+            var replacement = runService(containers, composeFile, "etcd-2").awaitReady();
+            Cluster.await(() -> countVoters(running.getFirst()) == 3, () -> ": three voters");
+            assertEquals(
+                    "foo\nbar\n", replacement.exec("etcdctl", "get", "--consistency=s", "foo"));
+        }
+    }
+
+    private static Containers.Container runService(
+            Containers containers, Object composeFile, String name) throws IOException {
+        Object service = ReleaseArtifacts.valueAt(composeFile, "services", name);
+        return containers.run(
+                (String) ReleaseArtifacts.valueAt(service, "hostname"),
+                ReleaseArtifacts.stringsAt(service, "volumes").getFirst().split(":")[1],
+                List.of(LONG_ELECTION_TIMEOUT),
+                ReleaseArtifacts.stringsAt(composeFile, "x-member", "command"));
+    }
+
+    private static long countVoters(Containers.Container member) {
+        return member.exec("etcdctl", "member", "list")
+                .lines()
+                .filter(line -> line.contains(", started, ") && line.endsWith(", false"))
+                .count();
+    }
+
+    @Test
+    @Tag("SD-70")
+    @Tag("SD-71")
+    @Tag("SD-73")
+    void memberOfStaticClusterIsReplacedWithEtcdctl() throws Exception {
         List<String> environment =
-                new ArrayList<>(ReleaseArtifacts.stringsAt(composeFile, "x-member", "environment"));
-        // Prevents leader changes on a busy machine.
-        environment.add("ETCD_ELECTION_TIMEOUT=5000");
+                Containers.splitOnWhitespace(
+                        """
+                        ETCD_DATA_DIR=/etcd-data ETCD_INITIAL_CLUSTER=a=http://a:2380,b=http://b:2380,c=http://c:2380
+                        ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380
+                        """);
+        environment.add(LONG_ELECTION_TIMEOUT);
         // Otherwise each membership change must wait until all members have been connected for 5 s.
         environment.add("ETCD_STRICT_RECONFIG_CHECK=false");
         try (Containers containers = createContainers("a", "b", "c")) {
-            List<Containers.Container> runningContainers = new ArrayList<>();
+            List<Containers.Container> running = new ArrayList<>();
             for (String name : List.of("a", "b", "c")) {
-                Object service = ReleaseArtifacts.valueAt(composeFile, "services", name);
-                String mountPoint =
-                        ReleaseArtifacts.stringsAt(service, "volumes").getFirst().split(":")[1];
-                runningContainers.add(
-                        containers.run(
-                                name,
-                                mountPoint,
-                                environment,
-                                Containers.splitOnWhitespace(
-                                        (String) ReleaseArtifacts.valueAt(service, "command"))));
+                running.add(containers.run(name, "/etcd-data", environment, staticCommand(name)));
             }
-            runningContainers.forEach(Containers.Container::awaitReady);
-            assertEquals("OK\n", runningContainers.getFirst().exec("etcdctl", "put", "foo", "bar"));
-            assertEquals(
-                    "foo\nbar\n",
-                    runningContainers
-                            .getLast()
-                            .exec("etcdctl", "--endpoints=b:2379", "get", "foo"));
-            assertEquals(
-                    3,
-                    runningContainers
-                            .getLast()
-                            .exec("etcdctl", "member", "list")
-                            .lines()
-                            .filter(line -> line.contains(", started, "))
-                            .count());
+            running.forEach(Containers.Container::awaitReady);
+            assertEquals("OK\n", running.getFirst().exec("etcdctl", "put", "foo", "bar"));
+            assertEquals(3, countVoters(running.getLast()));
 
-            String command =
-                    (String) ReleaseArtifacts.valueAt(composeFile, "services", "c", "command");
-            replaceMember(runningContainers.getFirst(), runningContainers.getLast(), "c");
+            replaceMember(running.getFirst(), running.getLast(), "c");
             containers.removeVolume("c");
             environment.add("ETCD_INITIAL_CLUSTER_STATE=existing");
-            var replacement =
-                    containers.run(
-                            "c", "/etcd-data", environment, Containers.splitOnWhitespace(command));
+            var replacement = containers.run("c", "/etcd-data", environment, staticCommand("c"));
             assertEquals("foo\nbar\n", replacement.awaitReady().exec("etcdctl", "get", "foo"));
         }
+    }
+
+    private static List<String> staticCommand(String name) {
+        return Containers.splitOnWhitespace(
+                "etcd --name %s --advertise-client-urls http://%<s:2379 --initial-advertise-peer-urls http://%<s:2380"
+                        .formatted(name));
     }
 
     private static void replaceMember(
