@@ -358,6 +358,40 @@ tests:
               summary: Member m1 uses more than 40% of its file descriptors.
               runbook_url: docs/operations/monitoring.md#quoratefiledescriptorshigh
 
+  - name: QuorateMembershipNotStable
+    interval: 1m
+    input_series:
+      - {series: 'quorate_membership_activity{job="etcd-good", instance="m1", activity="stable"}', values: 1x15 0x25}
+      - {series: 'quorate_membership_activity{job="etcd-good", instance="m1", activity="restoring"}', values: 0x40}
+      - {series: 'quorate_membership_activity{job="etcd-bad", instance="m1", activity="stable"}', values: 0x40}
+      - {series: 'quorate_membership_activity{job="etcd-bad", instance="m1", activity="adding_member"}', values: 1x20 0x20}
+      - {series: 'quorate_membership_activity{job="etcd-bad", instance="m1", activity="waiting_for_peers"}', values: 0x20 1x20}
+    alert_rule_test:
+      - alertname: QuorateMembershipNotStable
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, instance: m1, severity: warning}
+            exp_annotations:
+              summary: Automatic membership on m1 has not been stable for 30 minutes.
+              runbook_url: docs/operations/monitoring.md#quoratemembershipnotstable
+
+  - name: QuorateMembershipWaitingForQuorum
+    interval: 1m
+    input_series:
+      - {series: 'quorate_membership_activity{job="etcd-good", instance="m1", activity="waiting_for_quorum"}', values: 1x40}
+      - {series: 'etcd_server_has_leader{job="etcd-good", instance="m2"}', values: 1x40}
+      - {series: 'quorate_membership_activity{job="etcd-bad", instance="m1", activity="waiting_for_quorum"}', values: 1x40}
+      - {series: 'quorate_membership_activity{job="etcd-bad", instance="m2", activity="waiting_for_quorum"}', values: 0x40}
+      - {series: 'etcd_server_has_leader{job="etcd-bad", instance="m1"}', values: 0x40}
+    alert_rule_test:
+      - alertname: QuorateMembershipWaitingForQuorum
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: etcd-bad, severity: critical}
+            exp_annotations:
+              summary: etcd-bad has lost its quorum, which automatic membership does not repair.
+              runbook_url: docs/operations/monitoring.md#quoratemembershipwaitingforquorum
+
   - name: QuorateBackupLagging
     interval: 1m
     input_series:

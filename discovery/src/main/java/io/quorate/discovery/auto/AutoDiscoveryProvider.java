@@ -1,5 +1,6 @@
 package io.quorate.discovery.auto;
 
+import io.quorate.api.common.HostLookup;
 import io.quorate.spi.discovery.DiscoveryEnv;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.discovery.DiscoveryProvider;
@@ -7,7 +8,6 @@ import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.discovery.MembershipSource;
 import io.quorate.spi.plugin.Settings;
 
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -17,6 +17,17 @@ import java.util.function.Supplier;
  * pattern or a DNS name, and the desired size or a file that contains it.
  */
 public final class AutoDiscoveryProvider implements DiscoveryProvider {
+    private final DnsSource.Resolver resolver;
+
+    /** Creates the plugin with the system's resolver. */
+    public AutoDiscoveryProvider() {
+        this(HostLookup::addresses);
+    }
+
+    AutoDiscoveryProvider(DnsSource.Resolver resolver) {
+        this.resolver = resolver;
+    }
+
     @Override
     public String name() {
         return "auto";
@@ -34,7 +45,7 @@ public final class AutoDiscoveryProvider implements DiscoveryProvider {
 
     @Override
     public String description() {
-        return "forms, heals and scales the cluster from a peer URL pattern and a desired size";
+        return "forms, heals and scales the cluster to a desired size";
     }
 
     @Override
@@ -61,6 +72,6 @@ public final class AutoDiscoveryProvider implements DiscoveryProvider {
         return Optional.of(
                 peerUrl.contains(PatternSource.PLACEHOLDER)
                         ? new PatternSource(peerUrl, env.name(), state)
-                        : new DnsSource(peerUrl, env.peerUrls(), state, InetAddress::getAllByName));
+                        : new DnsSource(peerUrl, env.peerUrls(), state, resolver));
     }
 }

@@ -35,11 +35,12 @@ record DesiredState(int size, Optional<Restore> restore) {
      * @throws IllegalArgumentException if they are invalid
      */
     static Optional<DesiredState> read(Settings settings) {
-        int size = (int) settings.getLong("size", 0, 0, MAX_SIZE);
+        int size = (int) settings.getLong("size", 0, 1, MAX_SIZE);
         Optional<Restore> restore = readRestore(settings);
         if (size > 0) return Optional.of(new DesiredState(size, restore));
         if (restore.isEmpty()) return Optional.empty();
-        throw new IllegalArgumentException("set restore-id in the same place as size");
+        throw new IllegalArgumentException(
+                "restore-id is set without size; set both in the same place");
     }
 
     private static Optional<Restore> readRestore(Settings settings) {
@@ -78,8 +79,11 @@ record DesiredState(int size, Optional<Restore> restore) {
      */
     static DesiredState load(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_FILE_BYTES);
+            // A truncated file could lack the target of a restore.
+            if (in.read() >= 0) throw new IllegalArgumentException("it exceeds 64 KiB; shorten it");
             var properties = new Properties();
-            properties.load(new StringReader(new String(in.readNBytes(MAX_FILE_BYTES), UTF_8)));
+            properties.load(new StringReader(new String(bytes, UTF_8)));
             Map<String, String> values = new HashMap<>();
             properties.forEach((key, value) -> values.put((String) key, ((String) value).strip()));
             var settings = new Settings("discovery auto", values);

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class DnsSource implements MembershipSource {
     /** Looks up the addresses of a host. */
     interface Resolver {
-        InetAddress[] resolve(String host) throws UnknownHostException;
+        List<InetAddress> resolve(String host) throws UnknownHostException;
     }
 
     private final MemberUrl url;
@@ -65,7 +65,7 @@ final class DnsSource implements MembershipSource {
 
     private List<InetAddress> resolve() {
         try {
-            List<InetAddress> all = List.of(resolver.resolve(url.asciiHost()));
+            List<InetAddress> all = resolver.resolve(url.host());
             List<InetAddress> ipv4 = all.stream().filter(Inet4Address.class::isInstance).toList();
             return ipv4.isEmpty() ? all : ipv4;
         } catch (UnknownHostException e) {

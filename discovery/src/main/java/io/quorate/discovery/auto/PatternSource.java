@@ -44,7 +44,7 @@ final class PatternSource implements MembershipSource {
     /** Parses a URL from the setting {@code peer-url}. */
     static MemberUrl parsePeerUrl(String text) {
         return MemberUrl.tryParse(text)
-                .filter(url -> !url.isUnixSocket())
+                .filter(url -> !url.isUnixSocket() && !url.host().isEmpty())
                 .orElseThrow(() ->
                         new IllegalArgumentException(
                                 "discovery auto: peer-url \"%s\" is invalid; set --discovery-setting auto.peer-url to a pattern such as https://etcd-%s.example.com:2380, or to a URL whose host name has the addresses of all members"

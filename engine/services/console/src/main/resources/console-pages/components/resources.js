@@ -1,4 +1,4 @@
-// The memory and backup status of the member that serves the console.
+// The memory, backup and automatic membership status of the member that serves the console.
 import { duration, number, size } from '../core/text.js';
 import { html } from '../core/hooks.js';
 import { Badge, Card, Meter, Table } from './common.js';
@@ -35,6 +35,16 @@ export function Backup({ backup }) {
   ];
   const badge = html`<${BackupBadge} ...${backup} />`;
   return html`<${Card} title="Continuous backup" aside=${badge}><${Table} rows=${rows} /><//>`;
+}
+
+export function Automation({ activity, desiredSize, members }) {
+  const tone = activity === 'stable' ? 'good' : activity.startsWith('waiting_') ? 'warn' : 'accent';
+  const badge = html`<${Badge} tone=${tone}>${activity.replaceAll('_', ' ')}<//>`;
+  const rows = [
+    ['Desired size', desiredSize > 0 ? number(desiredSize) : 'unknown'],
+    ['Voting members', number(members.filter(member => !member.learner).length)],
+  ];
+  return html`<${Card} title="Automatic membership" aside=${badge}><${Table} rows=${rows} /><//>`;
 }
 
 function BackupBadge({ lagSeconds, snapshotSeconds }) {

@@ -3,7 +3,7 @@ import { escapeText, number, pluralize, size } from '../core/text.js';
 import { html, useQuery } from '../core/hooks.js';
 import { Badge, Card, Heading, Meter, QueryResult, Table } from '../components/common.js';
 import { LoadCharts } from '../components/charts.js';
-import { Backup, Memory } from '../components/resources.js';
+import { Automation, Backup, Memory } from '../components/resources.js';
 
 const MEMBER_COLUMNS = ['Member', 'Status', 'Version', 'URLs', 'Term', 'Lag', 'DB size', 'Clock offset'];
 
@@ -16,6 +16,7 @@ export default function Cluster() {
       <//>
       <div class="contents">${warnings.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
       <${Summary} ...${status} />
+      ${status.automation && html`<${Automation} ...${status.automation} members=${status.members} />`}
       <${Card} title="Members">
         <${Table} columns=${MEMBER_COLUMNS} rows=${status.members.map(memberRow)} />
       <//>
@@ -40,7 +41,7 @@ function HealthBadge({ warnings }) {
 const HealthWarning = ({ critical, summary, remediation, command, lastResort }) => html`
   <div class="note stack ${critical ? 'bad' : 'warn'}">
     <p><strong>${summary}</strong> ${remediation}</p>
-    <pre class="command">${command}</pre>
+    ${command && html`<pre class="command">${command}</pre>`}
     ${lastResort && html`
       <details>
         <summary>${lastResort.condition}</summary>

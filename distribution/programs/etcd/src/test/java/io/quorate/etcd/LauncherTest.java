@@ -512,6 +512,7 @@ class LauncherTest {
                         "http2         transport               ",
                         "rafthttp      transport               ",
                         "tcp           transport               ",
+                        "auto          discovery               ",
                         "dns           discovery               ",
                         "static        discovery               ",
                         "token         discovery               ",

@@ -166,6 +166,40 @@ final class ConsoleManagementIT {
     }
 
     @Test
+    void clusterScreenShowsAutomaticMembership() throws IOException {
+        Path directory = MEMBERS.newDirectory("automatic");
+        Path desired = Files.writeString(directory.resolve("desired"), "size=1");
+        Member member = MEMBERS.create("auto-0", Binaries.quorate()).asClusterMember();
+        // The ordinal 0 gives the member's own address.
+        member.addFlags(
+                "--name=auto-0",
+                "--discovery-plugin=auto",
+                "--discovery-setting=auto.peer-url="
+                        + member.peerUrl().replace("127.0.0.1", "127.0.{ordinal}.1"),
+                "--discovery-setting=auto.file=" + desired,
+                "--membership-secret-file="
+                        + Files.writeString(directory.resolve("secret"), "s".repeat(16)),
+                "--root-password-file=" + Files.writeString(directory.resolve("root"), PASSWORD),
+                "--bcrypt-cost=4");
+        member.start();
+
+        openAs("root", member, "cluster")
+                .awaitText("Automatic membership stable Desired size 1 Voting members 1");
+        // The alerting rules select this series.
+        assertEquals(1, member.metric("quorate_membership_activity", "activity=\"stable\""));
+
+        Files.writeString(desired, "size=3");
+        browser.awaitText("waiting for peers Desired size 3 Voting members 1")
+                .awaitText("Start all 3 desired members");
+
+        Files.delete(desired);
+        browser.awaitText("waiting for configuration Desired size unknown")
+                .awaitText("cannot read the desired members");
+        browser.open("about:blank");
+        member.stop();
+    }
+
+    @Test
     void rootManagesUsersRolesAndPermissions() throws IOException {
         String user = "<b>bob</b>";
         String role = "<i>jobs</i>";

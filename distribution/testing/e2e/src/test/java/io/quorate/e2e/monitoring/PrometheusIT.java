@@ -229,7 +229,12 @@ final class PrometheusIT {
         awaitAlert("QuorateAlarmActive");
         assertTrue(host.follow(MONITORING, "QuorateAlarmActive").contains("alarm:NOSPACE"));
 
-        awaitDataUnderLightLoad(MonitoringFiles.alerts().stream().map(Alert::measurement).toList());
+        // These members do not use automatic membership.
+        awaitDataUnderLightLoad(
+                MonitoringFiles.alerts().stream()
+                        .map(Alert::measurement)
+                        .filter(query -> !query.contains("quorate_membership_activity"))
+                        .toList());
         Cluster.await(() -> !isActive("QuorateAlarmActive"), () -> ": the alarm was not cleared");
     }
 

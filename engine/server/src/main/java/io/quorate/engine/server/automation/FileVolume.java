@@ -141,6 +141,7 @@ public final class FileVolume implements Volume {
         String name = reason.name().toLowerCase(Locale.ROOT);
         Path target = reason == Obsolescence.REMOVED ? directory.resolve(name) : unusedPath(name);
         change(() -> {
+            DurableFiles.createDirectories(directory, DataDirectory.OWNER_ONLY);
             DurableFiles.deleteTree(target);
             Files.move(layout.memberDir(), target, StandardCopyOption.ATOMIC_MOVE);
             DurableFiles.syncDirectory(directory);

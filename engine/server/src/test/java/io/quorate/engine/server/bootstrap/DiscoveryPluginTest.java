@@ -73,7 +73,7 @@ class DiscoveryPluginTest {
                 startError(config("plugins", Map.of())));
         assertTrue(
                 startError(config("none", Map.of()))
-                        .startsWith("unknown discovery plugin \"acme\". Found: dns, static"));
+                        .startsWith("unknown discovery plugin \"acme\". Found: auto, dns, static"));
     }
 
     private static String startError(ServerConfig config) {

@@ -49,6 +49,7 @@ class PluginRegistryTest {
                         "transport http2",
                         "transport rafthttp",
                         "transport tcp",
+                        "discovery auto",
                         "discovery dns",
                         "discovery static",
                         "discovery token",

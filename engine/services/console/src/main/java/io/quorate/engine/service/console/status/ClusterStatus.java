@@ -9,6 +9,7 @@ import java.util.Optional;
  *
  * @param compacted the compact revision; -1 if there has been no compaction
  * @param backup empty if this member has no {@code --backup-url}
+ * @param automation empty if this member does not use automatic membership
  * @param alarms the types of the active alarms
  */
 public record ClusterStatus(
@@ -19,6 +20,7 @@ public record ClusterStatus(
         Disk disk,
         Memory memory,
         Optional<Backup> backup,
+        Optional<Automation> automation,
         List<String> alarms,
         List<Peer> members) {
     /**
@@ -56,6 +58,14 @@ public record ClusterStatus(
             boolean uploading,
             long failures,
             long gaps) {}
+
+    /**
+     * The state of automatic membership on this member.
+     *
+     * @param activity what it is doing or waiting for, as in {@code quorate_membership_activity}
+     * @param desiredSize the desired number of voting members; 0 if it cannot be read
+     */
+    public record Automation(String activity, long desiredSize) {}
 
     /**
      * A cluster member.

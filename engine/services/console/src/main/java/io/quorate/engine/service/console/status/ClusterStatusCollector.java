@@ -83,6 +83,7 @@ public final class ClusterStatusCollector {
                         disk,
                         metrics.memory(),
                         metrics.backup(),
+                        metrics.automation(),
                         maintenance.alarms().stream().map(Alarm::typeName).distinct().toList(),
                         status.members().stream()
                                 .sorted(Comparator.comparing(Member::name))

@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param critical whether the problem causes client requests to be rejected
  * @param summary a description of the problem
  * @param remediation the recommended action
- * @param command a shell command; never contains text supplied by a member
+ * @param command a shell command, or empty; never contains text supplied by a member
  * @param lastResort an irreversible action, for the case that the remediation is impossible
  */
 public record HealthWarning(
@@ -55,11 +55,12 @@ public record HealthWarning(
                             "etcdctl endpoint status -w table"));
         }
         for (String alarm : status.alarms()) warnings.add(forAlarm(alarm, status));
+        status.automation().flatMap(HealthWarning::checkAutomation).ifPresent(warnings::add);
         checkDisk(status).ifPresent(warnings::add);
         checkMemory(status).ifPresent(warnings::add);
         status.backup().flatMap(HealthWarning::checkBackup).ifPresent(warnings::add);
         for (ClusterStatus.Peer member : status.members()) {
-            checkMember(member, hasLeader).ifPresent(warnings::add);
+            checkMember(member, hasLeader, status.automation().isEmpty()).ifPresent(warnings::add);
         }
         return warnings;
     }
@@ -85,6 +86,32 @@ public record HealthWarning(
                             "The " + alarm + " alarm is active.",
                             "Check the log of the member that raised it.",
                             "etcdctl alarm list");
+        };
+    }
+
+    /** The other waiting states occur only while no member, and therefore no console, runs. */
+    private static Optional<HealthWarning> checkAutomation(ClusterStatus.Automation automation) {
+        return switch (automation.activity()) {
+            case "waiting_for_quorum" ->
+                    Optional.of(
+                            new HealthWarning(
+                                    true,
+                                    "Automatic membership is waiting for a quorum.",
+                                    "It never repairs a lost quorum. Start the members that are down, and do not delete any volume. If most members have lost their data, raise restore-id to restore the backup; see \"Quorum loss\" in docs/operations/automatic-membership.md.",
+                                    ""));
+            case "waiting_for_peers" ->
+                    nonCriticalWarning(
+                            "Automatic membership is waiting for other members.",
+                            "Start all "
+                                    + automation.desiredSize()
+                                    + " desired members, with the same size. The log of this member names those that do not respond. Compare them with the current members:",
+                            "etcdctl member list -w table");
+            case "waiting_for_configuration" ->
+                    nonCriticalWarning(
+                            "Automatic membership cannot read the desired members.",
+                            "It changes nothing until it can. Correct the file or the DNS name that the log of this member names.",
+                            "");
+            default -> Optional.empty();
         };
     }
 
@@ -134,12 +161,17 @@ public record HealthWarning(
                 "etcdctl snapshot save snapshot.db");
     }
 
-    /** Offers to remove a member only if there is a leader, because removal needs a quorum. */
+    /**
+     * Offers to remove a member only if there is a leader, because removal needs a quorum.
+     *
+     * @param manual whether the operator adds, promotes and removes members
+     */
     private static Optional<HealthWarning> checkMember(
-            ClusterStatus.Peer member, boolean hasLeader) {
+            ClusterStatus.Peer member, boolean hasLeader, boolean manual) {
         String name = "Member " + (member.name().isEmpty() ? member.id() : member.name());
         String removeCommand = "etcdctl member remove " + member.id();
         if (member.name().isEmpty()) {
+            if (!manual) return Optional.empty();
             var removal =
                     new LastResort(
                             "If it was added by mistake",
@@ -165,7 +197,7 @@ public record HealthWarning(
                             name + " is unreachable.",
                             "If it has stopped, check its log and restart it with its data directory; it catches up automatically. If it is running, check the network to its peer URL. Then verify:",
                             "etcdctl endpoint health --cluster",
-                            Optional.of(removal).filter(_ -> hasLeader)));
+                            Optional.of(removal).filter(_ -> hasLeader && manual)));
         }
         if (member.progress().isEmpty()) return Optional.empty();
         ClusterStatus.Progress progress = member.progress().get();
@@ -181,7 +213,7 @@ public record HealthWarning(
                     "Certificate and token expiry depend on the clock. Check it on both hosts.",
                     "timedatectl status");
         }
-        if (!member.learner()) return Optional.empty();
+        if (!member.learner() || !manual) return Optional.empty();
         return nonCriticalWarning(
                 name + " is a learner that has caught up.",
                 "Promote it to a voting member.",

@@ -62,6 +62,20 @@ public record MetricsQuery(MetricRegistry metrics) {
                         total("quorate_backup_gaps_total")));
     }
 
+    /** Returns the state of automatic membership, or empty if this member does not use it. */
+    Optional<ClusterStatus.Automation> automation() {
+        Map<String, Long> activities = valuesByLabel("quorate_membership_activity");
+        if (activities.isEmpty()) return Optional.empty();
+        // All gauges can be 0 if the activity changes while they are read.
+        String activity =
+                activities.keySet().stream()
+                        .filter(name -> activities.getOrDefault(name, 0L) > 0)
+                        .findFirst()
+                        .orElse("changing");
+        return Optional.of(
+                new ClusterStatus.Automation(activity, total("quorate_membership_desired_size")));
+    }
+
     private long total(String name) {
         return valuesByLabel(name).values().stream().mapToLong(Long::longValue).sum();
     }

@@ -1,12 +1,14 @@
 package io.quorate.engine.service.console.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 class HealthWarningTest {
@@ -44,6 +46,7 @@ class HealthWarningTest {
                         disk,
                         query.memory(),
                         query.backup(),
+                        query.automation(),
                         alarms,
                         List.of(members)));
     }
@@ -91,6 +94,89 @@ class HealthWarningTest {
         assertEquals(List.of(), remediationCommands(1, 0, 0));
         metrics.gauge("quorate_memory_used_bytes", "", () -> 8.1e9, "share", "state");
         assertEquals(List.of(RECLAIM_SPACE), remediationCommands(1, 0, 0));
+    }
+
+    private void setActivity(String current) {
+        for (String activity :
+                List.of(
+                        "stable",
+                        "adding_member",
+                        "waiting_for_configuration",
+                        "waiting_for_peers",
+                        "waiting_for_quorum")) {
+            metrics.gauge(
+                    "quorate_membership_activity",
+                    "",
+                    () -> activity.equals(current) ? 1 : 0,
+                    "activity",
+                    activity);
+        }
+        metrics.gauge("quorate_membership_desired_size", "", () -> 5);
+    }
+
+    @Test
+    void automationIsReportedOnlyIfItIsUsed() {
+        var query = new MetricsQuery(metrics);
+        assertEquals(Optional.empty(), query.automation());
+        setActivity("adding_member");
+        assertEquals(
+                Optional.of(new ClusterStatus.Automation("adding_member", 5)), query.automation());
+    }
+
+    @Test
+    void waitingAutomationIsReportedWithTheNextStep() {
+        var leader = member("a1", true, Optional.of(new ClusterStatus.Progress(2, 0, 1, 0)));
+        Map.of(
+                        "waiting_for_configuration",
+                        "Correct the file",
+                        "waiting_for_peers",
+                        "Start all 5 desired members",
+                        "waiting_for_quorum",
+                        "raise restore-id")
+                .forEach((activity, nextStep) -> {
+                    setActivity(activity);
+                    HealthWarning warning = warnings(1, List.of(), leader).getFirst();
+                    assertTrue(warning.remediation().contains(nextStep), warning::toString);
+                    assertEquals(activity.equals("waiting_for_quorum"), warning.critical());
+                });
+        setActivity("stable");
+        assertEquals(List.of(), warnings(1, List.of(), leader));
+    }
+
+    @Test
+    void manualMembershipChangesAreNotSuggestedWithAutomation() {
+        var progress = Optional.of(new ClusterStatus.Progress(2, 0, 1, 0));
+        ClusterStatus.Peer[] members = {
+            member("a1", true, progress),
+            member("b2", false, Optional.empty()),
+            learner("c3", "", Optional.empty()),
+            learner("d4", "m-d4", progress)
+        };
+        assertEquals(3, warnings(1, List.of(), members).size());
+
+        setActivity("adding_member");
+        List<HealthWarning> warnings = warnings(1, List.of(), members);
+
+        assertEquals(
+                List.of("Member m-b2 is unreachable."),
+                warnings.stream().map(HealthWarning::summary).toList());
+        assertEquals(Optional.empty(), warnings.getFirst().lastResort());
+    }
+
+    private static ClusterStatus.Peer learner(
+            String id, String name, Optional<ClusterStatus.Progress> progress) {
+        return new ClusterStatus.Peer(
+                id,
+                name,
+                List.of(),
+                List.of(),
+                false,
+                false,
+                true,
+                progress.isPresent(),
+                "",
+                "",
+                progress);
     }
 
     @Test
