@@ -129,6 +129,8 @@ final class PeerHeaders {
             HttpBodyInputStream body,
             MemberUrl url)
             throws IOException {
+        // A process that waits to become a member has no cluster ID yet.
+        if (response.status() == HTTP_UNAVAILABLE) throw new ConnectException(body.readText());
         if (response.header(CLUSTER_ID_HEADER).isEmpty()) {
             throw new PeerRejectedException(
                     RejectionReason.OTHER_TRANSPORT,
@@ -138,7 +140,6 @@ final class PeerHeaders {
         requireSameClusterAndMajorVersion(context, response);
         switch (response.status()) {
             case HTTP_OK, HTTP_NOT_FOUND -> {}
-            case HTTP_UNAVAILABLE -> throw new ConnectException(body.readText());
             case HTTP_GONE ->
                     throw new PeerRejectedException(
                             RejectionReason.REMOVED,

@@ -17,8 +17,8 @@ import java.time.Duration;
 public final class ProgressReporter {
     private static final System.Logger LOG = System.getLogger("io.quorate.engine.server");
 
-    /** A wait that lasts this long is logged again, as a warning. */
-    private static final Duration REMINDER_INTERVAL = Duration.ofSeconds(30);
+    /** A wait that lasts this long is logged as a warning. */
+    private static final Duration REMINDER_INTERVAL = Duration.ofSeconds(15);
 
     private volatile Progress current = Activity.STARTING.because("reading the configuration");
     private volatile int desiredSize;
@@ -44,6 +44,8 @@ public final class ProgressReporter {
         if (repeated && !overdue) return;
         current = progress;
         loggedAtNanos = now;
+        // Every election passes through this state, and the advice is only for a lasting one.
+        if (!repeated && progress.activity() == Activity.WAITING_FOR_QUORUM) return;
         LOG.log(
                 repeated ? WARNING : INFO,
                 "automatic membership: " + progress.description(),

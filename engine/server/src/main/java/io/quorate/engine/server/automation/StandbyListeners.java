@@ -5,10 +5,11 @@ import static io.quorate.engine.node.settings.MemberSettings.SOCKET_REUSE_PORT;
 import static io.quorate.engine.node.settings.ObservabilitySettings.LISTEN_METRICS_URLS;
 
 import io.helidon.http.Status;
-import io.helidon.webserver.http.Handler;
 import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.HttpRules;
 import io.helidon.webserver.http.HttpService;
+import io.helidon.webserver.http.ServerRequest;
+import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.filter.PlainResponses;
@@ -23,9 +24,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Serves probes and the membership status on a member's ports while no member runs. The {@code
- * open} methods do nothing if the listeners are open, and throw {@link
- * io.quorate.api.common.ConfigException} if an address cannot be bound. Not thread-safe.
+ * Serves probes and the membership status on a member's ports while no member runs. Other requests
+ * get the status 503 and the reason. The {@code open} methods do nothing if the listeners are open,
+ * and throw {@link io.quorate.api.common.ConfigException} if an address cannot be bound. Not
+ * thread-safe.
  */
 public final class StandbyListeners implements AutoCloseable {
     private static final int MAX_CONNECTIONS = 256;
@@ -54,19 +56,18 @@ public final class StandbyListeners implements AutoCloseable {
     }
 
     private void addProbes(HttpRules rules) {
-        Handler notReady =
-                (request, response) ->
-                        PlainResponses.sendError(
-                                request,
-                                response,
-                                Status.SERVICE_UNAVAILABLE_503,
-                                progress.current().description());
         rules.get(
                         "/livez",
                         (request, response) -> PlainResponses.sendText(request, response, "ok\n"))
-                .get("/readyz", notReady)
-                .get("/health", notReady)
                 .register(new MetricsEndpoint(metrics));
+    }
+
+    private void sendUnavailable(ServerRequest request, ServerResponse response) {
+        PlainResponses.sendError(
+                request,
+                response,
+                Status.SERVICE_UNAVAILABLE_503,
+                progress.current().description());
     }
 
     /** Serves an endpoint on {@code --listen-peer-urls}. */
@@ -84,7 +85,7 @@ public final class StandbyListeners implements AutoCloseable {
             listeners.add(
                     HttpListener.start(
                             url,
-                            HttpRouting.builder().register(service).any(PlainResponses::notFound),
+                            HttpRouting.builder().register(service).any(this::sendUnavailable),
                             contexts,
                             config.get(SOCKET_REUSE_PORT),
                             listener -> listener.maxTcpConnections(MAX_CONNECTIONS)));

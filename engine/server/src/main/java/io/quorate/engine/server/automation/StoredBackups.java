@@ -36,7 +36,7 @@ import java.util.regex.Pattern;
  */
 public final class StoredBackups implements Backups {
     private static final String RECORDS = "restores";
-    private static final Pattern RECORD_NAME = Pattern.compile("(\\d{1,18})-([0-9a-f]{1,16})");
+    private static final Pattern RECORD_NAME = Pattern.compile("(\\d{1,19})-([0-9a-f]{1,16})");
 
     /**
      * Keeps revisions from going backward, as Kubernetes requires, even if the backup lacks the
@@ -79,7 +79,7 @@ public final class StoredBackups implements Backups {
                                 .filter(name -> name.matches())
                                 .map(name ->
                                         new RestoreRecord(
-                                                Long.parseLong(name.group(1)),
+                                                Long.parseUnsignedLong(name.group(1)),
                                                 Long.parseUnsignedLong(name.group(2), 16)))
                                 .max(Comparator.comparingLong(RestoreRecord::restoreId)),
                 Optional.empty());
