@@ -46,7 +46,7 @@ var (
 
 var phases = map[string]func(){
 	"load": load, "read": read, "list": list, "compact": compact, "snapshot": snapshot, "join": join,
-	"leases": leases, "watchers": watchers, "churn": churn,
+	"leases": leases, "watchers": watchers, "churn": churn, "replace": replace,
 	"kill": func() { first.stop(syscall.SIGKILL); restart("start after SIGKILL") },
 	"term": func() { first.stop(syscall.SIGTERM); restart("start after SIGTERM") },
 	"cold": func() { first.stop(syscall.SIGTERM); first.evictFromPageCache(); restart("start without page cache") },
@@ -65,9 +65,13 @@ func main() {
 	noise = make([]byte, mebibyte+*valueBytes)
 	must(rand.NewChaCha8([32]byte{}).Read(noise))
 	for i := range *memberCount {
-		cluster = append(cluster, newMember(fmt.Sprint("m", i+1)))
+		cluster = append(cluster, newMember(fmt.Sprint("m", i)))
 	}
 	first = cluster[0]
+	if slices.Contains(names, "replace") {
+		expect("at least three members for replace", len(cluster) >= 3, true)
+		useAutomaticMembership()
+	}
 	for _, m := range cluster {
 		m.start(cluster)
 	}

@@ -57,12 +57,15 @@ func (m *member) start(initialCluster []*member, flags ...string) {
 	for _, peer := range initialCluster {
 		peers = append(peers, peer.name+"="+peer.peerURL)
 	}
+	discovery := automaticFlags
+	if discovery == nil {
+		discovery = []string{"--initial-cluster", strings.Join(peers, ",")}
+	}
 	command := exec.Command(*server, slices.Concat([]string{
 		"--name", m.name, "--data-dir", m.dataDir(), "--quota-backend-bytes", strconv.Itoa(64 << 30),
 		"--listen-client-urls", m.clientURL, "--advertise-client-urls", m.clientURL,
 		"--listen-peer-urls", m.peerURL, "--initial-advertise-peer-urls", m.peerURL,
-		"--initial-cluster", strings.Join(peers, ","),
-	}, flags, flag.Args())...)
+	}, discovery, flags, flag.Args())...)
 	logFile := must(os.OpenFile(m.dataDir()+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600))
 	defer logFile.Close()
 	command.Stdout, command.Stderr = logFile, logFile

@@ -47,13 +47,14 @@ overload    large lists, deletes, puts, watches and v2 requests at once, on --ke
             small keys, for --duration (600); then kill -9 and restart
 scale       operations on --keys (1000000) keys with --value-bytes (100); requires go
   --phases LIST       in order, any of load, kill, term, cold, read, list, compact, snapshot,
-                      join, leases, watchers and churn (load,kill,read,compact,snapshot,join)
+                      join, replace, leases, watchers and churn
+                      (load,kill,read,compact,snapshot,join)
   --rate N            writes per second in churn (1000), for --duration (1200)
   --compaction-interval SECONDS
                       time between compactions in churn (60)
 
 Options of all scenarios:
-  --members N         cluster size (1 for load and for scale without churn, otherwise 3)
+  --members N         cluster size (3, but 1 for load and for scale without churn or replace)
   --rounds N          times each server is started (1 for failover and overload, otherwise 3)
   --server-flag FLAG  flag passed to every server, such as --memory-limit=512MiB; repeatable
   --dir DIR           parent of the data directories (the system's temporary directory)

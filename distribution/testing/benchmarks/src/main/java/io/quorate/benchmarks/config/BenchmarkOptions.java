@@ -60,7 +60,8 @@ public final class BenchmarkOptions {
         JOIN,
         LEASES,
         WATCHERS,
-        CHURN
+        CHURN,
+        REPLACE
     }
 
     private final Scenario scenario;
@@ -124,7 +125,12 @@ public final class BenchmarkOptions {
                 listOption("--phases", "load,kill,read,compact,snapshot,join")
                         .map(name -> parseName(Phase.class, "phase", name))
                         .toList();
-        members = intOption("--members", phases.contains(Phase.CHURN) ? 3 : scenario.members);
+        members =
+                intOption(
+                        "--members",
+                        phases.contains(Phase.CHURN) || phases.contains(Phase.REPLACE)
+                                ? 3
+                                : scenario.members);
         if (scenario == Scenario.FAILOVER && members < 3) {
             throw new IllegalArgumentException("failover requires at least 3 members");
         }
