@@ -66,12 +66,12 @@ final class AutomaticMembershipIT {
         awaitActivity("stable", a, b, c);
         client.putAt(a, "key", "value");
 
-        String oldId = client.memberId(c);
+        String oldId = memberId(c);
         c.kill();
         corrupt(c);
         c.launch();
         awaitActivity("stable", c, a, b);
-        assertNotEquals(oldId, client.memberId(c));
+        assertNotEquals(oldId, memberId(c));
         assertEquals("value", client.get(c, "key"));
         assertEquals(
                 "garbage", Files.readString(c.dataDir().resolve("membership/corrupt-1/identity")));
@@ -104,7 +104,7 @@ final class AutomaticMembershipIT {
         Member a = initial.get(0);
         Member b = initial.get(1);
         client.putAt(a, "key", "value");
-        String id = client.memberId(a);
+        String id = memberId(a);
 
         String name = "http://members.example.com:" + peerPort;
         publishAddresses(0, 1, 2);
@@ -112,7 +112,7 @@ final class AutomaticMembershipIT {
         initial.forEach(
                 member -> automate(member.removeFlags("--initial-cluster="), name).launch());
         awaitActivity("stable", a, b, initial.get(2));
-        assertEquals(id, client.memberId(a));
+        assertEquals(id, memberId(a));
 
         publishAddresses(0, 1);
         awaitActivity("waiting_for_configuration", a, b);
@@ -220,6 +220,15 @@ final class AutomaticMembershipIT {
 
     private String memberList(Member member) {
         return client.etcdctlAt(member, "member", "list").stdout();
+    }
+
+    private String memberId(Member member) {
+        return memberList(member)
+                .lines()
+                .filter(line -> line.contains(", " + member.name() + ", "))
+                .findFirst()
+                .orElseThrow()
+                .split(",", 2)[0];
     }
 
     private void awaitActivity(String activity, Member... expected) {
