@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -32,7 +33,7 @@ import java.util.function.Supplier;
  * #onAppliedIndex} must be called on the apply thread.
  *
  * <p>A token may reach a member before that member has applied the login that issued it. The caller
- * then waits until the login is applied.
+ * then waits until the login is applied, or until a ReadIndex request shows that there is none.
  *
  * <p>A login entry has no timestamp, and a member may apply it long after it was committed: when it
  * replays its log, or catches up after a partition. The TTL of a simple token therefore starts at
@@ -240,8 +241,7 @@ public final class Authentication {
     }
 
     private CompletableFuture<Void> awaitApplied(long index) {
-        var waiter =
-                new Waiter(index, nanoTime.getAsLong() + maxWaitNanos, new CompletableFuture<>());
+        var waiter = new Waiter(index, nanoTime.getAsLong(), new CompletableFuture<>());
         Waiter evicted = null;
         synchronized (waiters) {
             waiters.add(waiter);
@@ -386,25 +386,40 @@ public final class Authentication {
         readyWaiters.forEach(waiter -> waiter.future.complete(null));
     }
 
-    /** Times out waiting callers and purges expired tokens. Called on the ticker thread. */
+    /**
+     * Releases or times out waiting callers, and purges expired tokens. Called on the ticker
+     * thread.
+     */
     public void tick() {
         long now = nanoTime.getAsLong();
         if (hasWaiters) {
-            failWaiters(EtcdError.INVALID_AUTH_TOKEN, now, false);
+            fail(
+                    removeWaiters(waiter -> now - waiter.startNanos >= maxWaitNanos),
+                    EtcdError.INVALID_AUTH_TOKEN);
         }
         if (now - lastPurgeNanos > PURGE_INTERVAL_NANOS) {
             lastPurgeNanos = now;
             tokenProvider.purgeExpired();
         }
         // Sync even while auth is disabled: a login may follow "auth enable" within one tick.
-        if (!syncInProgress
-                && now - syncPointNanos.get()
-                        > tokenProvider.syncIntervalNanos().orElse(Long.MAX_VALUE)) {
+        long syncInterval = tokenProvider.syncIntervalNanos().orElse(Long.MAX_VALUE);
+        if (!syncInProgress && (hasWaiters || now - syncPointNanos.get() > syncInterval)) {
             syncInProgress = true;
             var _ =
                     runAndRecordSyncPoint(readIndex)
+                            .thenRun(() -> releaseWaitersFromBefore(now))
                             .whenComplete((done, failure) -> syncInProgress = false);
         }
+    }
+
+    /**
+     * Every login from before a sync point has been applied, whatever index a token names. One from
+     * before a restore names an index that the new log may not reach for a long time. If its
+     * request waited, a client with a short timeout would never learn that it has to log in again.
+     */
+    private void releaseWaitersFromBefore(long syncPoint) {
+        removeWaiters(waiter -> syncPoint - waiter.startNanos > 0)
+                .forEach(waiter -> waiter.future.complete(null));
     }
 
     /**
@@ -413,26 +428,24 @@ public final class Authentication {
      */
     public void close() {
         closed = true;
-        failWaiters(EtcdError.STOPPED, 0, true);
+        fail(removeWaiters(_ -> true), EtcdError.STOPPED);
     }
 
-    private void failWaiters(EtcdError error, long now, boolean failAll) {
-        List<Waiter> failedWaiters = new ArrayList<>();
+    private static void fail(List<Waiter> failed, EtcdError error) {
+        failed.forEach(waiter -> waiter.future.completeExceptionally(error.exception()));
+    }
+
+    private List<Waiter> removeWaiters(Predicate<Waiter> filter) {
         synchronized (waiters) {
-            waiters.removeIf(waiter -> {
-                boolean shouldFail = failAll || now - waiter.deadlineNanos >= 0;
-                if (shouldFail) {
-                    failedWaiters.add(waiter);
-                }
-                return shouldFail;
-            });
+            List<Waiter> removed = waiters.stream().filter(filter).toList();
+            waiters.removeIf(filter);
             hasWaiters = !waiters.isEmpty();
+            return removed;
         }
-        failedWaiters.forEach(waiter -> waiter.future.completeExceptionally(error.exception()));
     }
 
     /** A caller whose token refers to an index that has not been applied yet. */
-    private record Waiter(long index, long deadlineNanos, CompletableFuture<Void> future)
+    private record Waiter(long index, long startNanos, CompletableFuture<Void> future)
             implements Comparable<Waiter> {
         @Override
         public int compareTo(Waiter other) {

@@ -177,6 +177,7 @@ class AuthenticationTest {
     @Tag("SE-101")
     void callerWaitsUntilLoginIsApplied() {
         enableAuth();
+        readIndexResult = new CompletableFuture<>();
         AuthCommand.Authenticate command = authentication.newLoginCommand("u");
         var result = new Result.Authenticated(1, state.auth().revision(), index + 1);
         CompletableFuture<Caller> earlyCaller =
@@ -195,6 +196,25 @@ class AuthenticationTest {
         nowNanos++;
         authentication.tick();
         assertRejected(EtcdError.INVALID_AUTH_TOKEN, farFutureCaller);
+    }
+
+    @Test
+    void tokenFromBeforeRestoreIsRejectedOnceMemberHasCaughtUp() {
+        enableAuth();
+        readIndexResult = new CompletableFuture<>();
+        CompletableFuture<Caller> stale = authentication.resolveCaller("abc.1000000");
+        nowNanos++;
+        authentication.tick();
+        assertFalse(stale.isDone());
+        // The ReadIndex request that has started says nothing about this later login.
+        AuthCommand.Authenticate login = authentication.newLoginCommand("u");
+        var later = authentication.resolveCaller(login.tokenPrefix() + "." + index);
+
+        readIndexResult.complete(null);
+        assertRejected(EtcdError.INVALID_AUTH_TOKEN, stale);
+        assertFalse(later.isDone());
+        apply(login);
+        assertEquals("u", later.join().user());
     }
 
     @Test
